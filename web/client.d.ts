@@ -139,6 +139,10 @@ export type OutgoingMessage = {
   keepUnread?: boolean;
   /** The token from `fetchLinkPreview`. Or, for `send`, a link of the text: its card then follows the message. */
   linkPreview?: string;
+  /** It rings through quiet times. */
+  urgent?: boolean;
+  /** Its readers are asked to confirm it. */
+  confirm?: boolean;
   /** Such a reply marks its thread as read only if it is posted within this many milliseconds. */
   keepUnreadAfter?: number;
   /** The idempotency key. By default it is random. */

@@ -767,14 +767,14 @@ export class RaftChat extends Calls {
   }
 
   // { ID, PostedAt }
-  async #post({ key, room, user, text, replyTo, threadOnly, requireThread, files, layout, linkPreview, keepUnread, keepUnreadAfter, create = true, at = this.#io.now() }) {
+  async #post({ key, room, user, text, replyTo, threadOnly, requireThread, files, layout, linkPreview, urgent, confirm, keepUnread, keepUnreadAfter, create = true, at = this.#io.now() }) {
     requireRoom(room);
     if (isAddress(room)) room = await this.resolveRoom(room);
     if (!create) await this.topic(room);
     const ThreadOnly = threadOnly || undefined;
     const isLate = replyTo && this.#io.now() - at >= keepUnreadAfter;
     const KeepUnread = isLate || (keepUnread ?? (ThreadOnly && keepUnreadAfter === undefined));
-    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, RequireThread: requireThread || undefined, KeepUnread, Files: files, Layout: layout, LinkPreview: linkPreview });
+    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, RequireThread: requireThread || undefined, KeepUnread, Files: files, Layout: layout, LinkPreview: linkPreview, Urgent: urgent || undefined, Confirm: confirm || undefined });
     const options = { method: "POST", body, headers: { "Idempotency-Key": key } };
     return warnOfDroppedFields(await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
   }

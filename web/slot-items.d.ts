@@ -75,11 +75,34 @@ export type HandedPost = {
   done(): void;
 };
 
-export type ComposerPart = (composer: { prefix: string; draw(): void; focus(): void }) => {
+/** An option of the post, which shows as a chip while it is chosen. With `run` it is an action instead. */
+export type ComposerEntry = {
+  /** A chosen option gives `chat.send` this member, as `true`. */
+  name: string;
+  label: string;
+  icon: string;
+  /** Whether the menu offers it there. */
+  applies?(destination: Destination): unknown;
+  /** `chat.schedule` takes the option too. Otherwise "Send later" refuses it. */
+  canBeScheduled?: boolean;
+  /** The draft stays. Call `done` if something was posted to `destination`. */
+  run?(destination: Destination, done: () => void): unknown;
+};
+
+export type ComposerHost = {
+  prefix: string;
+  draw(): void;
+  focus(): void;
+  destination(): Destination;
+  /** The draft's options, by their names in `slots.composerMenu`. */
+  options: { has(name: string): boolean; set(name: string, isOn: boolean): void };
+};
+
+export type ComposerPart = (composer: ComposerHost) => {
   /** Called at each draw, except during an edit. `place` names the draft's owner, room and thread. */
   view(text: string, place: string): unknown;
   /** What it adds to the post, as `chat.send` and `chat.schedule` take it. */
-  members(): object;
+  members?(): object;
 };
 
 export type Draft = {

@@ -101,6 +101,8 @@ export const slots = {
   composerParts: new Slot(),
   /** @type {Slot<(draft: import("./slot-items.js").Draft) => View>} Beside the field. */
   composerButtons: new Slot(),
+  /** @type {Slot<import("./slot-items.js").ComposerEntry>} In the menu beside the field, for accounts. */
+  composerMenu: new Slot(),
   /** @type {Slot<import("./slot-items.js").SlashCommand | import("./slot-items.js").TextCommand>} For accounts. A bot that has the same command keeps it. */
   slashCommands: new Slot(),
   /** @type {Slot<import("./slot-items.js").Dialect & { isChosen(): boolean }>} Marks that the user can type instead of Markdown's. */

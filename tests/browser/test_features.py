@@ -31,7 +31,7 @@ SIGNS = {
     "mail": "#mail-page",
     "marks": "#writing-page",
     "members": "#permissions-page",
-    "polls": "#to-poll",
+    "polls": "#post-menu[data-offers~=poll]",
     "push": "#pause",
     "reader": "#reader",
     "search": "#search-page",

@@ -12,7 +12,8 @@ from tests.support.nodes.people import device, register
 def test_poll_needs_options_and_shows_each_vote_as_it_changes(page, node):
     bob = Colleague(node, "Bob")
     bob.say("hello")
-    as_ada(page, node).click("#to-poll")
+    as_ada(page, node).click("#post-menu")
+    page.get_by_role("menuitem", name="Create a poll").click()
     page.get_by_label("Question").fill("Lunch <b>today</b>?")
     page.keyboard.press("Enter")
     expect(page.locator("#poll .form-error")).to_have_text("A poll needs 2 to 10 options.")
@@ -88,7 +89,7 @@ def test_poll_for_a_thread_never_goes_to_the_room_when_its_parent_is_deleted(pag
 def test_phone_offers_polls_in_the_rooms_menu_and_a_guest_is_asked_to_log_in(new_context, page, node):
     node.must_post("general", "hello")
     phone = as_ada(new_context(**PHONE).pages[0], node)
-    expect(phone.locator("#to-poll")).to_be_hidden()
+    expect(phone.locator("#post-menu")).to_be_hidden()
     phone.click("#to-settings")
     phone.get_by_role("menuitem", name="More…").click()
     phone.get_by_role("menuitem", name="Create a poll").click()

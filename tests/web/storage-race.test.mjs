@@ -12,6 +12,6 @@ test("a tab does not write back a draft that it has only read, which another may
   const draft = new StoredDraft(7, "general");
   writeDraft(7, "general", "of another tab");
   const setItem = t.mock.method(localStorage, "setItem");
-  draft.save({ text: "", reply: null, edit: null });
+  draft.save({ text: "", reply: null, edit: null, options: [] });
   assert.equal(setItem.mock.callCount(), 0);
 });

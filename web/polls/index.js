@@ -5,7 +5,6 @@ import { messageRights } from "../state/rights.js";
 import { postRefusal } from "../state/room-settings.js";
 import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
-import { iconButton } from "../ui/controls.js";
 import { onDemand } from "../ui/on-demand.js";
 import { pollView } from "./card.js";
 import { Votes } from "./votes.js";
@@ -22,10 +21,7 @@ export function mountPolls(app) {
   slots.roomActions.add((room) => [
     store.account && !postRefusal(store, room, false) && { label, icon: "poll", run: () => create({ room }) },
   ], 15);
-  slots.composerButtons.add((draft) => {
-    const run = () => draft.handOver(({ post, done }) => create(post, "", done));
-    return !draft.prefix && iconButton({ id: "to-poll", sign: "poll", label, hidden: !store.account || draft.isSendable, run });
-  }, 40);
+  slots.composerMenu.add({ name: "poll", label, icon: "poll", run: (place, done) => create(place, "", done) }, 10);
   slots.liveMessages.add((message) => votes.shown(message));
   slots.messageBodies.add((message, tabIndex, actions) => pollView(message, tabIndex, actions, votes, store.account?.User));
   slots.messageActions.add((room, { ID: id, Poll, ...message }) => {

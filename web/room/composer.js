@@ -4,7 +4,7 @@
 import { Tray } from "../files/tray.js";
 import { isOutOfReach, titleOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
-import { readDraft, readEdit, writeDraft, writeEdit } from "../state/drafts.js";
+import { readDraft, readEdit, writeDraft, writeEdit, writeOptions } from "../state/drafts.js";
 import { authorName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
 import { postRefusal } from "../state/room-settings.js";
@@ -23,6 +23,7 @@ import { mayPost, needsCheck, withNarrowMentions } from "../writing/before-sendi
 import { withClosedFence } from "../writing/code.js";
 import { asTyped, chosenDialect, dialectNamed, forEditing } from "../writing/dialect.js";
 import { lazyOutsiders } from "../writing/lazy-outsiders.js";
+import { PostOptions } from "../writing/options.js";
 import { Toolbar } from "./toolbar.js";
 import { TEXT_MAX_BYTES, Writing } from "../writing/writing.js";
 import { Completion } from "./completion.js";
@@ -53,6 +54,7 @@ export class Composer {
   #writing;
   #outsiders;
   #toolbar;
+  #options;
   #parts;
   #stored = null;
   #timeline;
@@ -103,7 +105,13 @@ export class Composer {
     });
     this.#toolbar = new Toolbar(app.store, this.#writing, () => this.#draw());
     this.#outsiders = lazyOutsiders(app, { draw: () => this.#draw(), focus: () => this.focus(), showError: (text) => this.showError(text) });
-    this.#parts = slots.composerParts.all({ prefix, draw: () => this.#draw(), focus: () => this.focus() });
+    const [draw, focus] = [() => this.#draw(), () => this.focus()];
+    const changed = () => {
+      this.#persist();
+      this.showError("");
+    };
+    this.#options = new PostOptions({ prefix, changed, focus });
+    this.#parts = slots.composerParts.all({ prefix, draw, focus, options: this.#options, destination: () => this.#destination });
     this.#timeline = timeline;
     this.#prefix = prefix;
     this.#form.id = `${prefix}composer`;
@@ -160,6 +168,7 @@ export class Composer {
     this.#edit = null;
     this.#draft = [asTyped(text), this.#draft].filter(Boolean).join("\n");
     this.tray.takeBack(entry);
+    this.#options.takeBack(entry);
     this.#setReply(replyTo ? { replyTo, thread, threadOnly } : this.#reply);
     return true;
   }
@@ -276,7 +285,7 @@ export class Composer {
     this.#owner = this.#store.owner;
     this.#room = this.#timeline.room;
     this.#stored = new StoredDraft(this.#owner, this.#place);
-    ({ text: this.#draft, reply: this.#reply, edit: this.#edit } = this.#stored.known);
+    ({ text: this.#draft, reply: this.#reply, edit: this.#edit, options: this.#options.names } = this.#stored.known);
     this.#wasStored = this.#isFilled;
     this.#showText();
   }
@@ -285,13 +294,13 @@ export class Composer {
     clearTimeout(this.#persistTimer);
     this.#persistTimer = 0;
     if (!this.#room) return;
-    this.#stored.save({ text: this.#draft, reply: this.#reply, edit: this.#edit });
+    this.#stored.save({ text: this.#draft, reply: this.#reply, edit: this.#edit, options: this.#options.names });
     this.#store.changed("drafts");
   }
 
   #storageChanged() {
     if (this.#persistTimer || !this.#stored?.follow()) return this.#persist();
-    ({ text: this.#draft, reply: this.#reply } = this.#stored.known);
+    ({ text: this.#draft, reply: this.#reply, options: this.#options.names } = this.#stored.known);
     if (!this.#edit) this.#showText();
   }
 
@@ -300,6 +309,7 @@ export class Composer {
     const isHere = room === this.#room && (this.#timeline.thread ? message.Thread === this.#timeline.thread : !message.ThreadOnly);
     if (!own || !isHere || this.#edit || outgoing(this.#draft) !== message.Message || message.Message === this.#sent) return;
     this.#draft = "";
+    this.#options.names = [];
     this.#showText();
   }
 
@@ -383,6 +393,7 @@ export class Composer {
           <button id="${prefix}editing-no" type="button" aria-keyshortcuts="Escape" title=${t("Esc")}
             @click=${() => this.#cancelEdit()}>${t("Cancel")}</button>
         </p>
+        ${!this.#edit && this.#options.chips()}
         ${!this.#edit && this.tray.view()}
         ${this.#toolbar.view(this.#text, () => this.#markdown)}
         <input class="guest-name" id="${prefix}user" name="user" maxlength=${NAME_MAX_BYTES} dir="auto"
@@ -392,11 +403,12 @@ export class Composer {
         <textarea id="${prefix}message" name="message" rows="1" dir=${direction}
           placeholder=${purpose ?? /* Translators: write to a room or person */ t("Message {room}", { room: sign + title })}
           aria-label=${purpose ?? t("Message to {room}", { room: title })}
-          aria-describedby="${prefix}reply-to ${prefix}size" aria-invalid=${tooLong} aria-autocomplete="list"
+          aria-describedby="${prefix}reply-to ${prefix}options ${prefix}size" aria-invalid=${tooLong} aria-autocomplete="list"
           aria-controls=${completion.id} aria-activedescendant=${completion.activeID} @blur=${closeList} @click=${closeList}
           enterkeyhint=${this.#touch.matches ? "enter" : "send"} @input=${(event) => this.#onInput(event)}
           @beforeinput=${(event) => writing.beforeInput(event)} @compositionend=${(event) => writing.input(event)}
           @keydown=${(event) => this.#onKey(event)} @paste=${(event) => this.#onPaste(event)}></textarea>
+        ${!this.#edit && store.account && this.#options.button(this.#destination, this.#replyRemover())}
         ${slots.composerButtons.all({ prefix, isSendable, handOver: (take) => this.#handOver(take) })}
         ${this.#toolbar.button(`${prefix}format`)}
         <button class="icon-button" id="${prefix}emoji" type="button" aria-label=${t("Insert emoji")} title=${t("Insert emoji")}
@@ -601,8 +613,9 @@ export class Composer {
     const text = outgoing(this.#draft);
     if (this.#refuses(text)) return;
     if (pageCommandIn(text)) return this.#submit();
+    if (this.#options.refusalOfLater) return this.showError(this.#options.refusalOfLater);
     const post = { ...this.#destination, text: text.trim() && text, ...this.#partMembers() };
-    const [local, removeText] = [unsent.draft(place), this.#draftRemover(owner, place, this.#draft)];
+    const [local, removeText] = [unsent.draft(place), this.#draftRemover(owner, place, this.#draft, true)];
     if (needsCheck(text) && !(await mayPost(app, this.#room, text, !post.threadOnly))) return;
     const done = () => {
       unsent.setDraft(place, unsent.draft(place).filter((file) => !local.some(({ Local }) => Local === file.Local)));
@@ -612,17 +625,26 @@ export class Composer {
     take({ post, files: () => unsent.uploaded(local), done });
   }
 
-  // Returns a function that empties that draft, unless it was changed meanwhile.
-  #draftRemover(owner, place, draft) {
+  // Returns a function that empties that draft, unless it was changed meanwhile. Its options stay unless they were posted.
+  #draftRemover(owner, place, draft, endsOptions = false) {
     return () => {
       if (owner !== this.#owner || place !== this.#place || this.#lifetime.signal.aborted) {
-        if (readDraft(owner, place) === draft) writeDraft(owner, place, "");
+        if (readDraft(owner, place) === draft) {
+          writeDraft(owner, place, "");
+          if (endsOptions) writeOptions(owner, place, []);
+        }
         this.#store.changed("drafts");
       } else if (this.#draft === draft) {
         [this.#draft, this.#reply] = ["", null];
+        if (endsOptions) this.#options.names = [];
         this.#showText();
       }
     };
+  }
+
+  // Returns a function that ends the reply of an empty draft, for a post that is made elsewhere.
+  #replyRemover() {
+    return this.#draftRemover(this.#owner, this.#place, "");
   }
 
   // `rest` replaces the draft, unless the tray refuses the file.
@@ -638,6 +660,7 @@ export class Composer {
     const members = { ...this.#replyMembers(), ...this.tray.take(), ...this.#partMembers() };
     if (this.#timeline.thread) members.threadOnly = !this.#isShared;
     this.#isShared = false;
+    this.#options.names = [];
     this.#sent = text;
     this.#draft = "";
     this.#reply = null;
@@ -648,7 +671,7 @@ export class Composer {
   }
 
   #partMembers() {
-    return Object.assign({}, ...this.#parts.map((part) => part.members()));
+    return Object.assign(this.#options.members(), ...this.#parts.map((part) => part.members?.()));
   }
 
   // In a thread whose first message was deleted, a reply to its latest one stays in the thread.

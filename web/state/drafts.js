@@ -6,6 +6,7 @@ import { read, write } from "./storage.js";
 const draftKey = (owner, room) => (owner ? `draft.${owner}/${room}` : `draft.${room}`);
 const editKey = (owner, room) => `edit.${owner}/${room}`;
 const replyKey = (owner, room) => `reply.${owner}/${room}`;
+const optionsKey = (owner, room) => `options.${owner}/${room}`;
 
 // Includes what was written as a guest before logging in.
 export function readDraft(owner, room) {
@@ -37,4 +38,14 @@ export function readReply(owner, room) {
 export function writeReply(owner, room, reply) {
   write(replyKey(0, room), null);
   write(replyKey(owner, room), reply);
+}
+
+// The names of the options that are chosen for the draft. Only accounts have any.
+export function readOptions(owner, room) {
+  const names = read(optionsKey(owner, room), null);
+  return Array.isArray(names) ? names : [];
+}
+
+export function writeOptions(owner, room, names) {
+  write(optionsKey(owner, room), names.length ? names : null);
 }

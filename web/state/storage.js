@@ -17,7 +17,7 @@ export const isBorrowed = () => read("borrowed", false);
 
 // The ID of the account that a value belongs to; 0: a guest, or nobody in particular.
 export const writerOf = (name, value) =>
-  Number(/^(?:(?:draft|edit|reply)\.(?=\d+\/[^/])|(?:attached|changes|rooms\.seen)\.)(\d+)/.exec(name)?.[1] ?? value?.owner ?? 0);
+  Number(/^(?:(?:draft|edit|reply|options)\.(?=\d+\/[^/])|(?:attached|changes|rooms\.seen)\.)(\d+)/.exec(name)?.[1] ?? value?.owner ?? 0);
 
 // The raw text, for detecting changes; null if there is none.
 export function readText(name) {

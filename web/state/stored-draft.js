@@ -1,9 +1,9 @@
 // One composer's share of what is stored for a room or thread. Tabs show the same draft, until one replaces what was
 // typed in another. Then each keeps its own text, and changes only those lines in the storage.
 
-import { readDraft, readEdit, readReply, writeDraft, writeEdit, writeReply } from "./drafts.js";
+import { readDraft, readEdit, readOptions, readReply, writeDraft, writeEdit, writeOptions, writeReply } from "./drafts.js";
 
-/** @typedef {{ text: string, reply: object | null, edit: object | null }} Written */
+/** @typedef {{ text: string, reply: object | null, edit: object | null, options: string[] }} Written */
 
 const EDGE = 12; // characters
 
@@ -33,15 +33,15 @@ export class StoredDraft {
   constructor(owner, place) {
     this.#owner = owner;
     this.#place = place;
-    this.known = { text: readDraft(owner, place), reply: readReply(owner, place), edit: readEdit(owner, place) };
+    this.known = { text: readDraft(owner, place), reply: readReply(owner, place), edit: readEdit(owner, place), options: readOptions(owner, place) };
   }
 
-  /** Takes over another tab's text and reply, unless they replace what was typed here. Returns whether it did. */
+  /** Takes over another tab's text, reply and options, unless they replace what was typed here. Returns whether it did. */
   follow() {
-    const [{ text, reply }, stored] = [this.known, readDraft(this.#owner, this.#place)];
-    const known = { ...this.known, text: stored, reply: readReply(this.#owner, this.#place) };
+    const [{ text, reply, options }, stored] = [this.known, readDraft(this.#owner, this.#place)];
+    const known = { ...this.known, text: stored, reply: readReply(this.#owner, this.#place), options: readOptions(this.#owner, this.#place) };
     if (stored === text) {
-      if (JSON.stringify(reply) === JSON.stringify(known.reply)) return false;
+      if (JSON.stringify([reply, options]) === JSON.stringify([known.reply, known.options])) return false;
     } else if (placeOf(stored, this.#replaced) >= 0 || (this.#isOwn && !continues(stored, text))) return false;
     else [this.#isOwn, this.#replaced] = [false, ""];
     this.known = known;
@@ -50,7 +50,7 @@ export class StoredDraft {
 
   /** Also brings back text of this tab that another one has replaced. @param {Written} written */
   save(written) {
-    const [owner, place, { text, reply, edit }] = [this.#owner, this.#place, this.known];
+    const [owner, place, { text, reply, edit, options }] = [this.#owner, this.#place, this.known];
     if (!this.#isOwn && !continues(written.text, text)) this.#replaced = text;
     this.#isOwn ||= written.text !== text;
     this.known = written;
@@ -58,5 +58,6 @@ export class StoredDraft {
     writeDraft(owner, place, this.#isOwn ? merged(stored, text, written.text) : stored);
     writeReply(owner, place, written.reply === reply ? readReply(owner, place) : written.reply);
     if (written.edit !== edit) writeEdit(owner, place, written.edit);
+    if (written.options !== options) writeOptions(owner, place, written.options);
   }
 }
