@@ -1422,6 +1422,7 @@ export type Message = {
     Multiple: boolean;
     Closed?: boolean;
   };
+  Confirm?: boolean;
   LinkPreview?: LinkPreview;
   PreviewRequested?: string;
   Files?: File[];
@@ -2018,6 +2019,7 @@ export type Scheduled = {
   Repeat?: Repeat;
   ReplyTo?: number;
   ThreadOnly?: boolean;
+  Confirm?: boolean;
   Files?: File[];
   LinkPreview?: LinkPreview;
   Layout?: Layout;

@@ -65,11 +65,11 @@ export class Calls extends PlainCalls {
   // ---- scheduled messages and reminders
 
   /**
-   * @param {{ room: string, text: string, at: Date | string, replyTo?: number, threadOnly?: boolean, files?: object[], linkPreview?: string,
+   * @param {{ room: string, text: string, at: Date | string, replyTo?: number, threadOnly?: boolean, files?: object[], linkPreview?: string, confirm?: boolean,
    *   key?: string }} message
    */
-  schedule({ room, text, at, replyTo, threadOnly, files, linkPreview, key = randomKey() }) {
-    const body = { RoomName: room, Message: text, At: at, ReplyTo: replyTo, ThreadOnly: threadOnly, Files: files, LinkPreview: linkPreview };
+  schedule({ room, text, at, replyTo, threadOnly, files, linkPreview, confirm, key = randomKey() }) {
+    const body = { RoomName: room, Message: text, At: at, ReplyTo: replyTo, ThreadOnly: threadOnly, Files: files, LinkPreview: linkPreview, Confirm: confirm || undefined };
     return this.#postOnce("me/scheduled", key, body);
   }
 

@@ -88,6 +88,7 @@ const COMPLETE = {
   emoji_name_invalid: sentences(t("This name is not allowed."), t("Use lowercase letters of one alphabet, digits, _, + and -.")),
   message_empty: t("The message is empty."),
   poll_closed: t("This poll is closed. Its votes cannot change."),
+  confirm_not_editable: t("A message that asks for confirmation cannot be edited. Delete it, and post a new one."),
   poll_not_editable: t("A poll cannot be edited. Delete it, and post a new one."),
   section_not_found: t("This section no longer exists. It may have been removed on another device."),
   section_exists: t("You already have a section with this name."),

@@ -47,6 +47,7 @@ _INPUT_MAX_BYTES = 4 * _TEXT_MAX_BYTES + 16
     help="Attach this file. May be repeated.",
 )
 @click.option("--reply-to", type=Number(1), metavar="ID", help="Answer this message, in its thread.")
+@click.option("--confirm", is_flag=True, help="Ask the people in ROOM to confirm it. It then cannot be edited.")
 @click.option("--user", metavar="NAME", help="A guest's name.  [default: the token's account, else your login name]")
 @click.option(
     "--key",
@@ -61,6 +62,7 @@ def post(
     text: tuple[str, ...],
     paths: tuple[str, ...],
     reply_to: int | None,
+    confirm: bool,
     user: str | None,
     key: str | None,
     must_exist: bool,
@@ -97,7 +99,7 @@ def post(
         user = _login_name() if user is None and api.token() is None else user
         files = [_upload(chat, path) for path in paths]
         try:
-            posted = chat.post(room, message, user=user, key=key, reply_to=reply_to, files=files)
+            posted = chat.post(room, message, user=user, key=key, reply_to=reply_to, files=files, confirm=confirm)
         except (Unknown, KeyboardInterrupt) as error:
             why = error.why.rstrip(".") if isinstance(error, Unknown) else "interrupted"
             remedy = f"To post it at most once, repeat the command with --key {shlex.quote(key)}"

@@ -72,6 +72,7 @@ class MessageCalls(PlainCalls):
         require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
+        confirm: bool = False,
     ) -> Posted:
         """Post once, however many attempts it takes. A guest gives a name as `user`.
 
@@ -82,6 +83,7 @@ class MessageCalls(PlainCalls):
         With `keep_unread=False`, such a reply marks its whole thread as read for your account.
         `link_preview`: a token from `fetch_link_preview`. If it is stale, the message goes without a preview.
         Or a link of the text: then the message gets its preview a moment later.
+        With `confirm`, the people in the room are asked to confirm it: see `missing`. It then cannot be edited.
         After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.
         """
         key = self._key(key)
@@ -95,6 +97,7 @@ class MessageCalls(PlainCalls):
             "Files": [file.to_json() for file in files] or None,
             "Layout": list(layout) or None,
             "LinkPreview": link_preview,
+            "Confirm": confirm or None,
         }
         body = json.dumps(only_given(given)).encode()
         headers = {"Content-Type": "application/json"}

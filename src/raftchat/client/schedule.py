@@ -26,6 +26,7 @@ class ScheduleCalls(PlainCalls):
         files: Sequence[File] = (),
         link_preview: str | None = None,
         key: str | None = None,
+        confirm: bool = False,
     ) -> int:
         """Have the cluster post a message at that time. Returns its ID in `scheduled`. `key` is as in `post`."""
         room = await self.resolve_room(room)
@@ -34,6 +35,7 @@ class ScheduleCalls(PlainCalls):
             "LinkPreview": link_preview,
             "ThreadOnly": thread_only or None,
             "Files": [f.to_json() for f in files] or None,
+            "Confirm": confirm or None,
         }
         return await self._add("/me/scheduled", {"RoomName": room, "Message": text, **only_given(optional)}, at, key)
 

@@ -139,7 +139,7 @@ class Extras:
             failure, about = failure or "message_not_found", _NO_MESSAGE
         more = checked_members(item.of_bot, text, self._log.config, self._lose, f"scheduled by {item.user}")
         of_bot = more.get("Layout", []), "Fallback" in more, more.get("Source", "")
-        content = Content(text, about, item.thread_only, files, *of_bot, item.link_preview or {}, repeat)
+        content = Content(text, about, item.thread_only, files, *of_bot, item.link_preview or {}, repeat, item.confirm)
         refusal = self._log.refusal_of(Add(account.id, item.at_ms, content, for_room=item.for_room).command(key))
         if failure and not refusal:
             where = f"{item.room}, {rfc3339(item.at_ms).decode()}, {item.user}"

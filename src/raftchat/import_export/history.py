@@ -15,6 +15,7 @@ from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_NOOP, Command, delete_message, edit_message
 from raftchat.chat.conversation.commands import is_emoji, pin, react
+from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.chat.conversation.emoji_names import usual_form
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
 from raftchat.chat.conversation.polls import Poll, checked_poll, replaced_by
@@ -157,6 +158,7 @@ class History:
         members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
         if poll := self._poll(key, message):
             members["Poll"] = poll.to_member()
+        members["Confirm"] = asks_to_confirm = message.confirm and not poll
         members |= self._call_line(source, key, message)
         if message.of_bot:
             members |= checked_members(message.of_bot, text, self._log.config, self._lose, _where(key, message))
@@ -186,12 +188,19 @@ class History:
             members.pop("Mentions", None)
             members.pop("LinkPreview", None)
             members.pop("Poll", None)
+            members.pop("Confirm", None)
             members.pop("BuiltInCall", None)
         if self._log.last_index > id:
             self._lose("long message: split into several", _where(key, message))
         if len(copies) > 1:
             self._lose("copy of a message that several exports have", _where(key, message))
-        reactions = {(emoji, name): number for number, copy in copies for emoji, name in copy.reactions}
+        reactions = {
+            (emoji, name): number
+            for number, copy in copies
+            for emoji, name in copy.reactions
+            # In a copy that asked for nothing, that emoji was no confirmation.
+            if copy.confirm or not asks_to_confirm or usual_form(emoji) != CONFIRMED
+        }
         for (emoji, name), number in reactions.items():
             if refusal := self._react(number, key, id, emoji, name, poll):
                 self._lose(f"reaction: {refusal}", f"{emoji} by {name} to {_where(key, message)}")

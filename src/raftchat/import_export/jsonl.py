@@ -56,7 +56,7 @@ _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
-        *("Private", "LinkPreview", "Poll", "ByAssistant", "Bot", "BuiltInCall"),
+        *("Private", "LinkPreview", "Poll", "Confirm", "ByAssistant", "Bot", "BuiltInCall"),
         *bot_members.NAMES,
     )
 )
@@ -188,6 +188,7 @@ def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
     item.ref = str(given.get("SavedID") or given.get("ReplyTo") or "")
     item.thread_only, item.files = bool(given.get("ThreadOnly")), [_file(one) for one in given.get("Files") or ()]
     item.links = own_links(item.text)
+    item.confirm = given.get("Confirm") is True
     item.link_preview = given.get("LinkPreview")
     item.of_bot = _picked(given, bot_members.NAMES)
     item.for_room, item.repeat = bool(given.get("ForRoom")), given.get("Repeat")
@@ -283,6 +284,7 @@ def _message(room: str, post: Fields, number: int) -> Message:
         message.reactions += [(text(reaction["Emoji"]), text(user)) for user in reaction["Users"]]
     message.files = [_file(one) for one in post.get("Files") or ()]
     message.poll, message.built_in_call = post.get("Poll"), post.get("BuiltInCall")
+    message.confirm = post.get("Confirm") is True
     message.link_preview = post.get("LinkPreview")
     message.of_bot = _picked(post, bot_members.NAMES)
     message.others = {name: value for name, value in post.items() if name not in _READ_HERE}

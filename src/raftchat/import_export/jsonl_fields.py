@@ -22,7 +22,7 @@ _FILE = (
 _MESSAGE = (
     "RoomName Room Private ID PostedAt EditedAt User Message ReplyTo Thread ThreadOnly Replies LastReplyID Pinned Guest"
     " Hook Mentions Reactions Files Namesakes Call Reminder FirstMessage LinkPreview Poll ByAssistant Bot BuiltInCall"
-    f" SavedBy FollowedBy UnfollowedBy KeepUnread Scheduled PreviewRequested Post {_OF_BOTS}"
+    f" SavedBy FollowedBy UnfollowedBy KeepUnread Scheduled PreviewRequested Confirm Post {_OF_BOTS}"
 )
 _ROOM = (
     "Room Kind Private Notes Topic Retention RetentionByOwner Creator ArchivedByCreator Members DeletedMembers "
@@ -41,7 +41,7 @@ _USED = {
         "FirstMessage": "Gone PostedAt",
         "LinkPreview": "URL Host Title Description Picture",
         "Scheduled": "ID At Kind ForRoom RoomName Message SavedID ReplyTo ThreadOnly Files LinkPreview Repeat Error"
-        f" Told {_OF_BOTS}",
+        f" Told Confirm {_OF_BOTS}",
         "SignOn": "Issuer Subject",
         "Bot": f"Commands RequestURLs Cluster {' '.join(Options.__struct_encode_fields__)}",
         "Factors": "TOTP Passkeys RecoveryHashes",

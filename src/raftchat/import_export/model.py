@@ -221,6 +221,8 @@ class Message:
     """The member `BuiltInCall` as it is served. It is not checked yet."""
     poll: Any = None
     """The member `Poll` as it is served. It is not checked yet."""
+    confirm: bool = False
+    """It asks for confirmation."""
     link_preview: Any = None
     """The link preview as the API serves it, with a `Path` in its picture. Staging checks it."""
     of_bot: dict[str, Any] = field(default_factory=dict)
@@ -283,6 +285,7 @@ class Scheduled:
     """Of the message that it replies to, or reminds of."""
     thread_only: bool = False
     files: list[dict[str, Any]] = field(default_factory=list)
+    confirm: bool = False
     failure: str = ""
     link_preview: Any = None
     """The link preview, in the form of `Message.link_preview`."""

@@ -14,6 +14,8 @@ def labels_in(words: Catalog) -> dict[str, str]:
     return {
         "AuthenticatorAppSince": words.t("Authenticator app"),
         "BrowserLanguage": words.t("Language of your browser"),
+        "Confirm": words.t("Ask to confirm"),
+        "Confirmed": words.t("Confirmed"),
         "CreatedAt": words.tc("label of a time", "Created"),
         "Disabled": words.tc("state of an account", "Disabled"),
         "DisplayName": words.t("Display name"),

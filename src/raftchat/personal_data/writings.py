@@ -8,6 +8,7 @@ from itertools import islice
 import orjson
 
 from raftchat.chat.commands import KIND_POST
+from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.chat.conversation.polls import OPTION_EMOJI, option_emoji, poll_in
 from raftchat.chat.messages.rendering import render_edited
 from raftchat.chat.schedule.commands import REMINDER_SIGN
@@ -79,7 +80,7 @@ def past_reminders(subject: Subject) -> Rows:
 
 
 def reactions(subject: Subject) -> Rows:
-    """Yield the account's reactions and votes. Each names its message only by ID, because that is somebody else's."""
+    """Yield the account's reactions, votes and confirmations. Each names somebody else's message only by its ID."""
     state = subject.state
     cursor: tuple[int, int] | None = (0, 0)
     while cursor is not None:
@@ -88,6 +89,8 @@ def reactions(subject: Subject) -> Rows:
         for key, id, emoji in found:
             if state.may_be_live(key, id):
                 row = subject.room(key) | {"ID": id, "Emoji": emoji}
+                if emoji == CONFIRMED and "Confirm" in _live_message(subject, id)[1]:
+                    row["Confirmed"] = True
                 is_vote = emoji in OPTION_EMOJI and emoji in option_emoji(poll_in(_live_message(subject, id)[1]))
                 yield row | {"Vote": OPTION_EMOJI.index(emoji) + 1} if is_vote else row
 

@@ -31,6 +31,7 @@ MEMBERS: dict[str, type] = {
     "Call": str,
     "BuiltInCall": dict,
     "Poll": dict,
+    "Confirm": bool,
     "Layout": list,
     "Fallback": bool,
     "Source": str,

@@ -33,6 +33,7 @@ class Content(Value):
     source: str = ""
     link_preview: dict[str, Any] = field(default_factory=dict)
     repeat: Omittable[Repeat] = None
+    confirm: bool = False
 
     def __post_init__(self) -> None:
         self.file_sizes()

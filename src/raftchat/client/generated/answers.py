@@ -689,6 +689,8 @@ class Message(MessageMethods):
     """The line of a call in the page. `Seconds` is missing if the cluster was down at its end."""
     poll: Mapping[str, Any] | None = field(default=None, hash=False)
     """A poll, which `Message` repeats as text. Its votes are the `Reactions` with these emoji."""
+    confirm: bool = False
+    """It asks for confirmation. Those who have confirmed are in `Reactions`, with ✅."""
     link_preview: Mapping[str, Any] | None = field(default=None, hash=False)
     preview_requested: str | None = None
     """The link whose preview its author asked for. It stays if the link has none."""
@@ -743,6 +745,7 @@ class Message(MessageMethods):
             get("Call"),
             get("BuiltInCall"),
             get("Poll"),
+            get("Confirm", False),
             get("LinkPreview"),
             get("PreviewRequested"),
             () if get("Files") is None else tuple([File.from_json(each) for each in value["Files"]]),
@@ -793,6 +796,8 @@ class Message(MessageMethods):
             value["BuiltInCall"] = self.built_in_call
         if self.poll:
             value["Poll"] = self.poll
+        if self.confirm:
+            value["Confirm"] = self.confirm
         if self.link_preview:
             value["LinkPreview"] = self.link_preview
         if self.preview_requested:
@@ -1226,6 +1231,7 @@ class Scheduled:
     reply_to: int | None = None
     """The message that it will answer."""
     thread_only: bool = False
+    confirm: bool = False
     files: tuple[File, ...] = ()
     link_preview: Mapping[str, Any] | None = field(default=None, hash=False)
     layout: tuple[Mapping[str, Any], ...] = field(default=(), hash=False)
@@ -1252,6 +1258,7 @@ class Scheduled:
             None if get("Repeat") is None else Repeat.from_json(value["Repeat"]),
             get("ReplyTo"),
             get("ThreadOnly", False),
+            get("Confirm", False),
             () if get("Files") is None else tuple([File.from_json(each) for each in value["Files"]]),
             get("LinkPreview"),
             () if get("Layout") is None else tuple(value["Layout"]),

@@ -44,6 +44,10 @@ _OF_CONTENT = ("Mentions", "EditedAt", "Call", "Layout", "Fallback", "Source", "
 
 declare("answer_open", Kind(409, False, "This answer is still being streamed. End it before you edit it."))
 declare("call_not_editable", Kind(409, False, "The line of a call cannot be edited."))
+declare(
+    "confirm_not_editable",
+    Kind(409, False, "A message that asks for confirmation cannot be edited. Delete it, and post a new one."),
+)
 declare("poll_not_editable", Kind(409, False, "A poll cannot be edited. Delete it, and post a new one."))
 
 
@@ -60,6 +64,8 @@ async def edit(
     draft = await read_draft()
     found = await reach_message(services, writer, room, message_id)
     _require_editable(services, session, room, found)
+    if "Confirm" in found.members:  # Also one that nobody has confirmed: somebody may be reading it.
+        raise Problem("confirm_not_editable")
     command = edit_command(services, session, room, found, session.account.id, draft)
     if (posted := await _commit(services, session, command, key)) is None:
         raise message_not_found(room, message_id)

@@ -12,11 +12,13 @@ from typing import Any
 from msgspec import Struct
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.conversation.confirmations import CONFIRM_LEVEL
 from raftchat.chat.conversation.mentions import may_mention
 from raftchat.chat.errors import missing_member_detail
 from raftchat.chat.files.attachments import is_digest
 from raftchat.chat.messages.message import Members
-from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.access.rights import login_required
+from raftchat.server.core.http.problems import Problem, upgrade_pending
 from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction, is_set, unknown_member
 from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
@@ -24,7 +26,7 @@ from raftchat.server.core.services.services import Services
 WITHOUT_PARENT = "To post in the room instead, leave out what names the thread."
 RESTRICTING = ("ReplyTo", "ThreadOnly", "RequireThread", "KeepUnread")
 """The fields of a post that must not be lost to a typo."""
-_FIELDS = ("Message", "User", *RESTRICTING, "Files", "LinkPreview", "Layout", "Fallback")
+_FIELDS = ("Message", "User", *RESTRICTING, "Files", "LinkPreview", "Layout", "Fallback", "Confirm")
 _KNOWN = frozenset(_FIELDS)
 _PLAIN = frozenset(("Message", "User"))
 _ELSEWHERE = RESTRICTIONS | {
@@ -105,7 +107,8 @@ def _parsed(services: Services, session: Session | None, room: bytes, body: obje
     text = "" if files and "Message" not in body else _string(body, "Message")
     # A served preview, which a program posts back, is an object.
     preview = named if type(named := body.get("LinkPreview")) is str else None
-    return NewPost(Draft(text), reply, _user(session, body), files, preview, layout_in(body))
+    draft = Draft(text, members={"Confirm": True}) if _asks_to_confirm(services, session, body) else Draft(text)
+    return NewPost(draft, reply, _user(session, body), files, preview, layout_in(body))
 
 
 def reply_to(parent: int | None, thread_only: bool = False, keep_unread: bool | None = None) -> Reply | None:
@@ -144,6 +147,17 @@ def _reply(body: dict[str, Any]) -> Reply | None:
 
 def _parent_missing() -> Problem:
     return Problem("message_not_found", f"A reply needs a message's ID in ReplyTo, as a number. {WITHOUT_PARENT}")
+
+
+def _asks_to_confirm(services: Services, session: Session | None, body: dict[str, Any]) -> bool:
+    """Whether a body sets `Confirm`. Any other value is a program's own field. Raises Problem."""
+    if body.get("Confirm") is not True and body.get("Confirm") != "true":  # A form has only text.
+        return False
+    if session is None:
+        raise login_required()
+    if services.replica.state.level < CONFIRM_LEVEL:
+        raise upgrade_pending()
+    return True
 
 
 def _files(body: dict[str, Any]) -> Sequence[Any]:

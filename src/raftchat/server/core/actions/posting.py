@@ -121,7 +121,7 @@ async def receive(services: Services, writer: Writer, room: bytes, upload: Uploa
     _require_right(services, writer.session, room)  # Before any file is received.
     async with upload as (new, files):
         attached = [file.attachment() for file in files]
-        new = replace(new, draft=replace(new.draft, members={"Files": attached}), preview=None)
+        new = replace(new, draft=replace(new.draft, members={**new.draft.members, "Files": attached}), preview=None)
         await services.wait_current()
         require_file_limits(services, room, attached)
         if files:

@@ -1,10 +1,11 @@
-"""Reactions, which include the votes in polls, and pins. Both are switches, so repeating one changes nothing."""
+"""Reactions, which include votes and confirmations, and pins. Both are switches: repeating one changes nothing."""
 
 from __future__ import annotations
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.conversation import commands, polls
 from raftchat.chat.conversation.commands import Toggle
+from raftchat.chat.conversation.confirmations import CONFIRMED, answer_emoji
 from raftchat.chat.conversation.emoji_names import emoji_of, usual_form
 from raftchat.chat.team.emoji import name_in
 from raftchat.ipc.outcome import Failure, Posted
@@ -13,17 +14,28 @@ from raftchat.server.core.access.rights import require_room
 from raftchat.server.core.actions.announcements import admit_curating
 from raftchat.server.core.actions.read_access import Message, find_message, stored_message
 from raftchat.server.core.actions.writers import Writer, logged_in, principal_of
-from raftchat.server.core.http.problems import Problem, failed_change, refused_command
+from raftchat.server.core.http.problems import Kind, Problem, declare, failed_change, refused_command
 from raftchat.server.core.services.services import Services
+
+declare("confirm_in_person", Kind(403, False, "Only people confirm a message. A bot or an assistant cannot."))
 
 
 async def react(
-    services: Services, writer: Writer, room: bytes, message_id: int, emoji: str, *, on: bool, is_exact: bool = True
+    services: Services,
+    writer: Writer,
+    room: bytes,
+    message_id: int,
+    emoji: str,
+    *,
+    on: bool,
+    is_exact: bool = True,
+    by_assistant: bool = False,
 ) -> bool:
     """Add the writer's reaction to a message, or take it back. False: it was so already. Raises Problem.
 
     `is_exact`: whether the caller needs that result. If not, most reactions in a busy cluster skip the wait for current
     state, and may return True although the same reaction has just been made through another node.
+    `by_assistant`: an AI assistant acts in the writer's name.
     """
     session = logged_in(writer)
     require_room(session, room)
@@ -31,13 +43,16 @@ async def react(
     if not (commands.is_emoji(emoji) or await _is_teams(services, emoji, may_be_removed=not on)):
         raise Problem("emoji_invalid", "A reaction is one emoji: the character, or :name: for one of the team's.")
     reaction = commands.React(message_id, session.account.id, on, emoji := usual_form(emoji))
-    if not is_exact and _has_just_committed(services) and _passes_now(services, session, room, reaction):
+    may_confirm = not (by_assistant or session.account.is_bot)
+    if not is_exact and _has_just_committed(services) and _passes_now(services, session, room, reaction, may_confirm):
         return await _switch(services, session, room, reaction)
     found = await find_message(services, writer, room, message_id)
-    poll = polls.poll_in(found.members) if found else None
-    options, conversation = polls.option_emoji(poll), services.replica.state.conversation
+    members = found.members if found else {}
+    if "Confirm" in members and emoji == CONFIRMED and not may_confirm:
+        raise Problem("confirm_in_person")
+    poll, options, conversation = polls.poll_in(members), answer_emoji(members), services.replica.state.conversation
     if on and options and emoji not in options and not conversation.has_room_for(room, message_id, [*options, emoji]):
-        raise refused_command("too_many_reactions")  # It would leave no room for an option's first vote.
+        raise refused_command("too_many_reactions")  # It would leave no room for a first vote or confirmation.
     reaction.replaces = polls.replaced_by(poll, emoji) if on else ()
     if poll and emoji in options:
         if poll.closed and not conversation.is_done(room, reaction):
@@ -56,7 +71,7 @@ def _has_just_committed(services: Services) -> bool:
     return replica.log_time_ms - replica.state.applied_time_ms < services.config.heartbeat_interval_ms
 
 
-def _passes_now(services: Services, session: Session, room: bytes, reaction: commands.React) -> bool:
+def _passes_now(services: Services, session: Session, room: bytes, reaction: commands.React, may_confirm: bool) -> bool:
     """Whether the reaction can be proposed without a read round, although this worker's state may lag.
 
     Applying the entry checks the session, the room and the message again, but not a poll's rules. So votes need current
@@ -67,6 +82,8 @@ def _passes_now(services: Services, session: Session, room: bytes, reaction: com
         return False
     found = stored_message(services, room, reaction.id)
     if found is None or "Poll" in found.members or state.room_settings.is_archived(room):
+        return False
+    if "Confirm" in found.members and not (may_confirm and reaction.emoji == CONFIRMED):
         return False
     return not state.conversation.is_done(room, reaction)
 

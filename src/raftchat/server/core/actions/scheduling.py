@@ -202,7 +202,7 @@ def post_value_of(services: Services, item: Item, content: Content) -> bytes:
     if item.for_room:
         content = Content(_room_reminder(catalog_for(services.replica.state, account.id), content.message))
     require_file_limits(services, item.key, content.files)
-    members = {"Files": content.files, "Scheduled": item.id}
+    members = {"Files": content.files, "Scheduled": item.id, "Confirm": content.confirm}
     members |= {"Layout": content.layout, "Fallback": content.fallback, "Source": content.source}
     preview = if_linked(content.link_preview, content.message, services.config.message_size_max_bytes)
     members["LinkPreview"] = within_file_limits(services, item.key, preview, content.files)

@@ -47,6 +47,7 @@ FORM: Json = {
         "Message": {"type": "string"},
         "User": {"type": "string"},
         "ReplyTo": {},
+        "Confirm": {"description": "`true`, as in JSON."},
         "ThreadOnly": {"description": "As in JSON. Any value but empty, `false` or `0` turns it on."},
     },
     "description": (

@@ -36,6 +36,7 @@ _UNCHANGED = {
     "Thread": described(NUMBER, "Of a reply: the ID of its thread's first message."),
     "Replies": described(NUMBER, "Of a thread's first message. read_thread has them."),
     "Pinned": FLAG,
+    "Confirm": described(FLAG, "It asks people to confirm it with the reaction ✅. You cannot do that for them."),
     "Guest": described(FLAG, "It was posted without a login, so User proves nothing."),
     "Bot": described(FLAG, "A bot posted it."),
     "ByAssistant": described(FLAG, "An AI assistant posted it in the name of User."),

@@ -76,7 +76,8 @@ def _own_key(account: int, key: str) -> bytes:
 
 async def _react(context: Context, wish: _React, writer: Writer) -> Json:
     emoji = emoji_of(wish.emoji) or wish.emoji
-    await react(context.services, writer, await room_named(context, wish.room), wish.id, emoji, on=wish.on)
+    room = await room_named(context, wish.room)
+    await react(context.services, writer, room, wish.id, emoji, on=wish.on, by_assistant=True)
     return {"ID": wish.id, "Emoji": emoji, "On": wish.on}
 
 

@@ -7,6 +7,7 @@ A new member of `chat.message.MEMBERS` needs an entry in `served_schemas`, and i
 from __future__ import annotations
 
 from raftchat.chat.bots.answers import ENDED, INTERRUPTED, OPEN
+from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.chat.conversation.mentions import MENTIONS_MAX, MENTIONS_MAX_BYTES
 from raftchat.server.core.files.shapes import GIVEN_FILES
 from raftchat.server.core.http import api
@@ -26,6 +27,9 @@ def posted_schemas() -> dict[str, Json]:
             " `true`: it does not. The default is `true` for API tokens and bots, and `false` for a login."
         },
         "Files": GIVEN_FILES,
+        "Confirm": {
+            "description": "`true`: it asks the people in the room to confirm it, and cannot be edited. For accounts."
+        },
         "LinkPreview": {
             "description": "A `Token` from `POST /me/link-previews`. Left out if it is stale or another account's, or"
             " if the text does not have its link outside code. Or that link itself: then the message is posted at once,"
@@ -100,6 +104,10 @@ def _content_schemas() -> dict[str, Json]:
             Closed={"type": "boolean"},
         )
         | {"description": "A poll, which `Message` repeats as text. Its votes are the `Reactions` with these emoji."},
+        "Confirm": {
+            "type": "boolean",
+            "description": f"It asks for confirmation. Those who have confirmed are in `Reactions`, with {CONFIRMED}.",
+        },
         "LinkPreview": {"type": "object", **api.ref("LinkPreview")},
         "PreviewRequested": {
             "type": "string",

@@ -229,6 +229,7 @@ def _schemas(config: Config) -> Json:
             Repeat=api.ref(RepeatShape),
             ReplyTo=api.ID | {"description": "The message that it will answer."},
             ThreadOnly={"type": "boolean"},
+            Confirm={"type": "boolean"},
             Files=api.array("File"),
             **{name: served_schemas()[name] for name in ("LinkPreview", "Layout", "Fallback", "Source")},
             Error=text | {"description": "The code of why it was not posted."},

@@ -28,6 +28,7 @@ _NAMES = {
     "answer_open": "streaming_state_conflict",
     "call_not_editable": "cant_update_message",
     "poll_closed": "not_reactable",
+    "confirm_not_editable": "cant_update_message",
     "poll_not_editable": "cant_update_message",
     "bots_only": "not_allowed_token_type",
     "offer_too_large": "msg_blocks_too_long",
