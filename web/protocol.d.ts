@@ -159,6 +159,7 @@ export type Answers = {
     "me/grants": Grant[];
     "me/inbox": InboxItem[];
     "me/inbox/count": InboxCount;
+    "me/inbox/rooms": UnreadRoom[];
     "me/mail": MyMail;
     "me/mentions": Found[];
     "me/people": Profile[];
@@ -440,6 +441,14 @@ export type Act = {
   Of: string;
   Detail?: string;
   Values?: Record<string, string | number | boolean | string[] | null>;
+};
+
+export type ActiveThread = {
+  ID: number;
+  ReadID: number;
+  NewReplies: number;
+  LastReply: Message;
+  Question?: Message;
 };
 
 export type AddedPasskey = {
@@ -1034,6 +1043,8 @@ export type InboxItem = {
   Post: Message;
   Reason: "direct" | "mention" | "keyword" | "reply";
   Read: boolean;
+  Personal?: boolean;
+  Question?: Message;
 };
 
 export type IncomingSignal = {
@@ -2251,6 +2262,19 @@ export type TypingFrame = {
 export type Typist = {
   RoomName: string;
   User: string;
+};
+
+export type UnreadRoom = {
+  RoomName: string;
+  Unread: number;
+  Mentions: number;
+  ReadID: number;
+  DoneID: number;
+  UpTo: number;
+  Personal: Message[];
+  Threads: ActiveThread[];
+  MoreThreads: number;
+  Latest: Message[];
 };
 
 export type UnsentInvite = {

@@ -132,14 +132,24 @@ export class Calls extends PlainCalls {
 
   /**
    * { results: [{ RoomName, Post, Reason, Read }], next, index }, newest first. `next` is the next page's `before`.
-   * With `collapse`, a page leaves out a thread's older replies.
-   * @param {{ unread?: boolean, collapse?: boolean, limit?: number, before?: number | null }} [page]
+   * With `collapse`, a page leaves out a thread's older replies. `personal` keeps only direct messages and mentions of
+   * one's own name. With `questions`, a thread's newest item has its first message as `Question`.
+   * @param {{ unread?: boolean, collapse?: boolean, personal?: boolean, questions?: boolean, limit?: number, before?: number | null }} [page]
    * @returns {Promise<ResultPage<"me/inbox"> & { index: number }>}
    */
-  async inbox({ unread, collapse, limit, before } = {}) {
-    const query = { unread: unread || undefined, collapse, ...pageQuery({ limit, before }) };
+  async inbox({ unread, collapse, personal, questions, limit, before } = {}) {
+    const query = { unread: unread || undefined, collapse, personal, questions, ...pageQuery({ limit, before }) };
     const response = await this.#response("GET", "me/inbox", undefined, query);
     return { ...(await resultPage(response)), index: indexOf(response) };
+  }
+
+  /**
+   * The unread rooms with their busiest threads, starred rooms first. `next` is the next page's `before`.
+   * @param {{ limit?: number, before?: number | null }} [page]
+   * @returns {Promise<ResultPage<"me/inbox/rooms">>}
+   */
+  async unreadRooms({ limit, before } = {}) {
+    return resultPage(await this.#response("GET", "me/inbox/rooms", undefined, pageQuery({ limit, before })));
   }
 
   /** The unread messages of the inbox; at most 100. @param {{ collapse?: boolean }} [options] Count a thread once. */

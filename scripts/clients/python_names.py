@@ -31,6 +31,7 @@ FORMS = {
     "Team": "TeamProfile(name, closed, logo)",
     "TeamMail": "MailSettings(url, needs_password, sender: From)",
     "TeamPush": "PushSettings(key, on, contact='')",
+    "UnreadRoom": "UnreadRoom()",
 }
 """The form (`forms.py`) of a class, by its schema. These classes exist even if only calls by hand return them.
 

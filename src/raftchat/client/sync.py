@@ -286,6 +286,7 @@ class SyncClient(SyncPlainCalls):
     saved = _each(Client.saved)
 
     inbox = _each(Client.inbox)
+    unread_rooms = _each(Client.unread_rooms)
     my_threads = _call(Client.my_threads)
 
     download_own_data = _call(Client.download_own_data)

@@ -328,6 +328,7 @@ def test_a_demoted_administrator_does_not_change_pushes(scene: Scene) -> None:
         (Wait.READ_QUEUE, "/me/rooms", NAME),
         (Wait.READ_QUEUE, "/search?q=between", NAME),
         (Wait.READ_QUEUE, "/me/inbox", NAME),
+        (Wait.READ_QUEUE, "/me/inbox/rooms", NAME),
         (Wait.TIME_SLICE, f"/me/threads/{NAME}?ids=ID", "Following"),
     ],
     ids=lambda value: getattr(value, "name", value),

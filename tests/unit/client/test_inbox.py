@@ -60,6 +60,18 @@ def test_client_sets_keywords_and_marks_their_messages_as_done(away: Away) -> No
         assert bob.inbox_count(collapse=True) == 0
 
 
+def test_client_lists_personal_items_and_clears_an_unread_room(away: Away) -> None:
+    root = away.write(away.zoe, "@all who knows?", "b")
+    reply = away.reply(away.zoe, root, "@bob does", "b")
+    with SyncClient(str(away.worker.client.base_url), token=away.bob) as bob:
+        (item,) = bob.inbox(personal=True, questions=True)
+        assert (item.message.id, item.personal, item.question.id) == (reply, True, root)
+        room = next(bob.unread_rooms())
+        assert [(each.question.id, each.last_reply.id) for each in room.threads] == [(root, reply)]
+        bob.set_my_room("b", read_id=room.up_to)
+        assert "b" not in [each.room for each in bob.unread_rooms()]
+
+
 def test_client_gets_placeholders_of_deleted_first_messages_on_request(away: Away) -> None:
     with SyncClient(str(away.worker.client.base_url), token=away.zoe) as zoe:
         root = zoe.post("b", "who knows?").id

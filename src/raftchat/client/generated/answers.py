@@ -16,6 +16,7 @@ from raftchat.client.values import (File, Repeat, RequestUrls)
 
 __all__ = [
     "Account",
+    "ActiveThread",
     "AssistantSettings",
     "Bot",
     "BotStatus",
@@ -61,6 +62,7 @@ __all__ = [
     "TeamProfile",
     "TeamSettings",
     "TotpSecret",
+    "UnreadRoom",
     "UnsentInvite",
     "UserHook",
 ]
@@ -87,6 +89,29 @@ class Account:
             get("Disabled", False),
             get("CreatedAt") and datetime.fromisoformat(value["CreatedAt"]),
             None if get("Until") is None else datetime.fromisoformat(value["Until"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class ActiveThread:
+    id: int
+    """The ID of the thread's first message. `Question` is that message, unless it is gone."""
+    read_id: int
+    """The replies above this ID are new."""
+    new_replies: int
+    """How many replies came since the account last read the room or the thread."""
+    last_reply: Message
+    question: Message | None = None
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> ActiveThread:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("ReadID", 0),
+            get("NewReplies", 0),
+            get("LastReply") and Message.from_json(value["LastReply"]),
+            None if get("Question") is None else Message.from_json(value["Question"]),
         )
 
 
@@ -480,6 +505,9 @@ class InboxItem:
     message: Message
     reason: str = ""
     read: bool = False
+    personal: bool = False
+    """A direct message, or a mention of the account's own name. A group's mention only if it is urgent."""
+    question: Message | None = None
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> InboxItem:
@@ -489,6 +517,8 @@ class InboxItem:
             get("Post") and Message.from_json(value["Post"]),
             get("Reason", ""),
             get("Read", False),
+            get("Personal", False),
+            None if get("Question") is None else Message.from_json(value["Question"]),
         )
 
 
@@ -1426,6 +1456,46 @@ class TotpSecret:
     def from_json(cls, value: Mapping[str, Any]) -> TotpSecret:
         get: Any = value.get
         return cls(get("Secret", ""), get("URI", ""), () if get("QR") is None else tuple(value["QR"]))
+
+
+@dataclass(frozen=True, slots=True)
+class UnreadRoom:
+    room: str = ""
+    """1 to 255 bytes of UTF-8, without control or invisible characters. Neither `.` nor `..`, and no `/`."""
+    unread: int = 0
+    """The room's unread messages, as in `/me/rooms`. 0 if only its threads have news."""
+    mentions: int = 0
+    """How many of them are in the unread inbox, as in `/me/rooms`."""
+    read_id: int = 0
+    """The room's read mark."""
+    done_id: int = 0
+    """Its items in the inbox are done up to this ID."""
+    up_to: int = 0
+    """The last ID that this summary covers. It stops before a `Personal` message that did not fit."""
+    personal: tuple[Message, ...] = ()
+    """The oldest unread ones that are `Personal` in the inbox; at most 5."""
+    threads: tuple[ActiveThread, ...] = ()
+    """The one with the most new replies first; at most 4."""
+    more_threads: int = 0
+    """How many more threads have new replies."""
+    latest: tuple[Message, ...] = ()
+    """The newest other unread messages, oldest first; at most 2."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> UnreadRoom:
+        get: Any = value.get
+        return cls(
+            get("RoomName", ""),
+            get("Unread", 0),
+            get("Mentions", 0),
+            get("ReadID", 0),
+            get("DoneID", 0),
+            get("UpTo", 0),
+            () if get("Personal") is None else tuple([Message.from_json(each) for each in value["Personal"]]),
+            () if get("Threads") is None else tuple([ActiveThread.from_json(each) for each in value["Threads"]]),
+            get("MoreThreads", 0),
+            () if get("Latest") is None else tuple([Message.from_json(each) for each in value["Latest"]]),
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,12 +10,13 @@ import contextlib
 import heapq
 from bisect import bisect_left, bisect_right
 from collections.abc import Awaitable, Callable, Iterable, Iterator
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import orjson
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention import rule
+from raftchat.chat.attention.personal import is_personal
 from raftchat.chat.attention.rule import Reason
 from raftchat.chat.attention.thread_rows import Thread
 from raftchat.search.find import Search
@@ -40,6 +41,7 @@ class Item(NamedTuple):
     is_read: bool
     thread: int
     is_thread_only: bool
+    fields: rule.Fields
 
 
 class Candidates:
@@ -96,6 +98,7 @@ class Inbox:
         self._may_have_keyword = may_have_keyword or (lambda *_: True)
         self._counted_threads: set[int] = set()
         self._listed_threads: set[tuple[int, bool]] = set()
+        self._listed_directs: set[tuple[bytes, int]] = set()
 
     def is_first_to_count(self, item: Item) -> bool:
         """A filter for `page` that takes one item of each thread, besides the mentions that its room shows."""
@@ -113,6 +116,19 @@ class Inbox:
         is_first = (item.thread, item.is_thread_only) not in self._listed_threads
         self._listed_threads.add((item.thread, item.is_thread_only))
         return is_first or item.reason is not Reason.REPLY
+
+    def is_personal(self, item: Item) -> bool:
+        """A filter for `page` that takes what asks the account in person. It may parse the text, so counts avoid it."""
+        return is_personal(self._state, self._account, item.reason, item.fields)
+
+    def is_first_personal(self, item: Item) -> bool:
+        """A filter for `page` that takes personal items, but only the newest of each direct room and of its threads."""
+        if item.reason is not Reason.DIRECT:
+            return self.is_personal(item)
+        conversation = item.key, item.thread if item.is_thread_only else 0
+        is_first = conversation not in self._listed_directs
+        self._listed_directs.add(conversation)
+        return is_first
 
     async def page(
         self, before: int, limit: int, takes: Callable[[Item], bool] | None = None, after: int = 0
@@ -153,7 +169,7 @@ class Inbox:
         if reason is None or reason is Reason.ROOM:
             return None
         is_read = rule.is_read(state, account.id, key, message_id, fields)
-        item = Item(message_id, key, reason, is_read, fields.get("Thread", 0), "ThreadOnly" in fields)
+        item = Item(message_id, key, reason, is_read, fields.get("Thread", 0), "ThreadOnly" in fields, fields)
         return None if is_read and self._only_unread else item
 
     def hears(self, key: bytes) -> bool:
@@ -268,6 +284,8 @@ async def inbox_page(
     *,
     only_unread: bool,
     collapse: bool = False,
+    only_personal: bool = False,
+    questions: bool = False,
 ) -> tuple[bytes, int | None, int]:
     """The items as JSON, the `before` of the next page if there may be one, and the index that they cover.
 
@@ -280,7 +298,7 @@ async def inbox_page(
 
     async def offer_mentions(candidates: Candidates) -> None:
         await _search(services, mentions_of(session.account), inbox.hears, candidates, queue)
-        if patterns := keywords_of(services).patterns_of(session.account.id):
+        if not only_personal and (patterns := keywords_of(services).patterns_of(session.account.id)):
             phrases = sorted({phrase for each in patterns for phrase in each.phrases()})
             wanted = Query([Clause(tuple(phrases))], min(patterns.values()))
             await _search(services, wanted, hears_keywords, candidates, queue)
@@ -290,20 +308,31 @@ async def inbox_page(
 
     inbox, below = Inbox(services, session, queue, None if only_unread else offer_mentions), index + 1
     below = below if before is None else min(below, before)
-    takes = inbox.is_first_to_list if collapse else None
+    takes: Callable[[Item], bool] | None = inbox.is_first_to_list if collapse else None
+    if only_personal:
+        takes = inbox.is_first_personal if collapse else inbox.is_personal
     items, following = await queue.run(client, lambda _: inbox.page(below, limit, takes))
     with reading():
-        rows = [
-            {
-                "RoomName": item.key.decode(),
-                "Post": orjson.Fragment(replica.messages(item.key, [item.id])[1:-1]),
-                "Reason": item.reason,
-                "Read": item.is_read,
-            }
-            for item in (inbox.item(each.key, each.id) for each in items)
-            if item is not None
-        ]
-    return orjson.dumps(rows), following, index
+        current = filter(None, (inbox.item(each.key, each.id) for each in items))
+        return orjson.dumps(list(_rows(services, inbox, current, questions=questions))), following, index
+
+
+def _rows(services: Services, inbox: Inbox, items: Iterable[Item], *, questions: bool) -> Iterator[dict[str, Any]]:
+    """Yield each item as an `InboxItem`. With `questions`, a thread's first item has its `Question`."""
+    replica, threads = services.replica, {0}
+    for item in items:
+        row = {
+            "RoomName": item.key.decode(),
+            "Post": orjson.Fragment(replica.messages(item.key, [item.id])[1:-1]),
+            "Reason": item.reason,
+            "Read": item.is_read,
+            "Personal": inbox.is_personal(item),
+        }
+        if questions and item.thread not in threads:
+            threads.add(item.thread)
+            if (question := replica.message(item.key, item.thread)) is not None:
+                row["Question"] = orjson.Fragment(question)
+        yield row
 
 
 async def _search(

@@ -14,6 +14,8 @@ ROWS_MAX_BYTES = 32_000
 """Of the rows of one answer, as JSON: about 10,000 tokens. The first row is shown whatever its size."""
 TEXT_MAX = 2_000
 """Characters of a text in a list."""
+EXCERPT_MAX = 300
+"""Characters of a text that only says what a conversation is about."""
 REACTIONS_MAX = 20
 REACTORS_MAX = 5
 
@@ -55,11 +57,11 @@ MESSAGE = api.shape(
 )
 
 
-def brief(post: Json, *, whole_text: bool = False) -> Json:
+def brief(post: Json, *, whole_text: bool = False, text_max: int = TEXT_MAX) -> Json:
     """A `MESSAGE`, from a message as REST serves it."""
     shown = {name: post[name] for name in (*_ALWAYS, *_UNCHANGED) if name in post}
-    if len(post["Message"]) > TEXT_MAX and not whole_text:
-        shown |= {"Message": post["Message"][:TEXT_MAX] + "…", "Shortened": True}
+    if len(post["Message"]) > text_max and not whole_text:
+        shown |= {"Message": post["Message"][:text_max] + "…", "Shortened": True}
     if "Hook" in post:
         shown["Hook"] = True
     if files := post.get("Files"):

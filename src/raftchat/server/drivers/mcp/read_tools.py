@@ -16,9 +16,21 @@ from raftchat.server.core.views.inbox import inbox_page
 from raftchat.server.core.views.pages import PageRequest, Pages
 from raftchat.server.core.views.rooms import my_rooms_page
 from raftchat.server.core.views.search import parse_search, search_page
-from raftchat.server.drivers.mcp.bounds import FLAG, MESSAGE, NUMBER, TEXT, TEXT_MAX, array, brief, described, fitting
+from raftchat.server.drivers.mcp.bounds import (
+    EXCERPT_MAX,
+    FLAG,
+    MESSAGE,
+    NUMBER,
+    TEXT,
+    TEXT_MAX,
+    array,
+    brief,
+    described,
+    fitting,
+)
 from raftchat.server.drivers.mcp.room_names import room_named
 from raftchat.server.drivers.mcp.tool import ID_MAX, Context, Id, RoomKey, Tool
+from raftchat.server.drivers.mcp.unread_rooms import UNREAD_ROOMS
 
 LIMIT_MAX = 100
 _Limit = Annotated[int, Meta(ge=1), Rule(f"How many at most. More than {LIMIT_MAX} means {LIMIT_MAX}.")]
@@ -130,6 +142,7 @@ class _Search(Shape):
 
 class _Inbox(Shape):
     unread: Annotated[bool, Rule("true: only what is unread.")] = False
+    personal: Annotated[bool, Rule("true: only direct messages and mentions of your own name, not @all.")] = False
     before: _Before = UNSET
     limit: _Limit = 20
 
@@ -147,20 +160,33 @@ async def _inbox(context: Context, wish: _Inbox) -> Json:
     services, limit = context.services, min(wish.limit, LIMIT_MAX)
     await services.wait_current()
     body, before, _ = await inbox_page(
-        services, context.session, context.client, given(wish.before), limit, only_unread=wish.unread
+        services,
+        context.session,
+        context.client,
+        given(wish.before),
+        limit,
+        only_unread=wish.unread,
+        only_personal=wish.personal,
+        questions=True,
     )
     return _found(body, before, "Reason", "Read")
 
 
 def _found(body: bytes, before: int | None, *members: str) -> Json:
     rows = orjson.loads(body)
-    shown = fitting({name: row[name] for name in ("RoomName", *members)} | brief(row["Post"]) for row in rows)
+    shown = fitting({name: row[name] for name in ("RoomName", *members)} | _message(row) for row in rows)
     return _with_cursors({"Messages": shown}, Before=shown[-1]["ID"] if len(shown) < len(rows) else before)
 
 
-def _found_schema(**members: Json) -> Json:
+def _message(row: Json) -> Json:
+    question = {"Question": brief(row["Question"], text_max=EXCERPT_MAX)["Message"]} if "Question" in row else {}
+    return brief(row["Post"]) | question
+
+
+def _found_schema(optional: Json | None = None, **members: Json) -> Json:
     members = {"RoomName": TEXT, **members}
-    row = MESSAGE | {"required": [*members, *MESSAGE["required"]], "properties": members | MESSAGE["properties"]}
+    properties = members | MESSAGE["properties"] | (optional or {})
+    row = MESSAGE | {"required": [*members, *MESSAGE["required"]], "properties": properties}
     return api.shape({"Messages": array(row)}, Before=_OLDER)
 
 
@@ -226,11 +252,16 @@ TOOLS = (
         title="Read the inbox",
         description=(
             "List what is meant for your account, newest first: direct messages, mentions, and replies in threads"
-            " that it follows. Use Unread=true to see what was missed. If the result has Before, call again with it"
-            " for more. Reading marks nothing as read."
+            " that it follows. Use Unread=true to see what was missed, first with Personal=true. If the result has"
+            " Before, call again with it for more. Reading marks nothing as read."
         ),
         arguments=_Inbox,
-        result=_found_schema(Reason={"type": "string", "enum": ["direct", "mention", "keyword", "reply"]}, Read=FLAG),
+        result=_found_schema(
+            {"Question": described(TEXT, "Of a thread's newest message here: how the thread began.")},
+            Reason={"type": "string", "enum": ["direct", "mention", "keyword", "reply"]},
+            Read=FLAG,
+        ),
         run=_inbox,
     ),
+    UNREAD_ROOMS,
 )

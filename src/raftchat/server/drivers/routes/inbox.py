@@ -30,6 +30,8 @@ from raftchat.server.core.views.inbox import COUNT_MAX, inbox_page, unread_count
 from raftchat.server.core.views.unread import UNREAD_MAX
 from raftchat.server.drivers.routes.request import addressed_room_of, client_of, own_session, query_of, settle_read
 
+_CHOICES = ("collapse", "personal", "questions")
+
 
 class InboxCount(Shape):
     unread: Annotated[int, Rule(f"At most {COUNT_MAX}.")]
@@ -59,6 +61,10 @@ class DoneMark(Shape):
         api.flag(
             "collapse", "`true`: leave out a `reply` if the page has a newer item of its thread, equal in `ThreadOnly`."
         ),
+        api.flag(
+            "personal", "`true`: only `Personal` ones. `collapse` then leaves out a direct room's older messages too."
+        ),
+        api.flag("questions", "`true`: a thread's newest item on the page has the first message as `Question`."),
         api.limit(config.search_limit_default, config.search_limit_max),
         api.query("before", api.INDEX, "Only messages with a lower ID."),
         *api.CONSISTENCY,
@@ -68,15 +74,23 @@ async def _get_inbox(services: Services, request: Request) -> Response:
     session, query = own_session(request), query_of(services, request)
     limit = query.limit(services.config.search_limit_default, services.config.search_limit_max)
     before, only_unread = query.position("before"), query.flag("unread", strict=True)
-    collapse = query.flag("collapse", strict=True)
+    collapse, only_personal, questions = (query.flag(name, strict=True) for name in _CHOICES)
     await services.wait_readable(query.local(), query.min_index())
     rows, following, index = await inbox_page(
-        services, session, client_of(request), before, limit, only_unread=only_unread, collapse=collapse
+        services,
+        session,
+        client_of(request),
+        before,
+        limit,
+        only_unread=only_unread,
+        collapse=collapse,
+        only_personal=only_personal,
+        questions=questions,
     )
     require_current(services, session)
     headers = []
     if following is not None:
-        kept = {name: value for name in ("unread", "collapse", "consistency") if (value := query.text(name))}
+        kept = {name: value for name in ("unread", *_CHOICES, "consistency") if (value := query.text(name))}
         link = urlencode({**kept, "before": following, "limit": limit})
         headers.append((b"link", f'</me/inbox?{link}>; rel="next"'.encode()))
     response = json_response(services, rows, headers=headers)
@@ -157,4 +171,7 @@ async def _read_all(services: Services, request: Request) -> Response:
 def _schemas(config: Config) -> Json:
     reasons = [reason.value for reason in Reason if reason is not Reason.ROOM]
     members = {"RoomName": api.room_shape(config), "Post": api.ref("Message")}
-    return {"InboxItem": api.shape(members | {"Reason": {"enum": reasons}, "Read": {"type": "boolean"}})}
+    members |= {"Reason": {"enum": reasons}, "Read": {"type": "boolean"}}
+    personal = "A direct message, or a mention of the account's own name. A group's mention only if it is urgent."
+    optional = {"Personal": {"type": "boolean", "description": personal}, "Question": api.ref("Message")}
+    return {"InboxItem": api.shape(members, **optional)}

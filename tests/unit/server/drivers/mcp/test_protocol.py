@@ -135,7 +135,9 @@ def test_there_is_no_stream_and_a_room_called_mcp_keeps_its_short_url(office: Of
 def test_tools_have_valid_schemas_and_say_whether_they_write(office: Office) -> None:
     tools = office.rpc(office.yan, "tools/list").json()["result"]["tools"]
     reads = {tool["name"]: tool["annotations"]["readOnlyHint"] for tool in tools}
-    readers = dict.fromkeys(("list_rooms", "read_room", "read_thread", "search", "inbox", "read_file"), True)
+    readers = dict.fromkeys(
+        ("list_rooms", "read_room", "read_thread", "search", "inbox", "unread_rooms", "read_file"), True
+    )
     assert reads == readers | {"post": False, "react": False}
     for tool in tools:
         jsonschema_rs.meta.validate(tool["inputSchema"])

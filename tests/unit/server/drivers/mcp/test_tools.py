@@ -191,7 +191,7 @@ def test_a_read_only_token_is_offered_no_tool_that_writes_and_cannot_call_one(of
     token = office.token(office.yan, ReadOnly=True)
     before = office.worker.raft.log.last_index
     offered = [tool["name"] for tool in office.rpc(token, "tools/list").json()["result"]["tools"]]
-    assert offered == ["list_rooms", "read_room", "read_thread", "search", "inbox", "read_file"]
+    assert offered == ["list_rooms", "read_room", "read_thread", "search", "inbox", "unread_rooms", "read_file"]
     assert office.found(token, "read_room", RoomName=NAME) == [TEXT]
     assert office.refusal(token, "post", RoomName=NAME, Message="hello").startswith("token_read_only")
     assert office.refusal(token, "react", RoomName=NAME, ID=office.message, Emoji="👍").startswith("token_read_only")
@@ -227,3 +227,16 @@ def test_a_token_that_ends_during_a_search_gets_no_results(office: Office, monke
 
     monkeypatch.setattr(read_tools, "search_page", search_and_expire)
     assert office.rpc(office.yan, "tools/call", name="search", arguments={"Query": "welcome"}).status_code == 401
+
+
+def test_assistant_gets_personal_items_with_questions_and_then_the_unread_rooms(office: Office) -> None:
+    root = office.call(office.zoe, "post", RoomName="hall", Message="@all Lunch? " + "x" * 400)["ID"]
+    office.call(office.zoe, "post", RoomName="hall", Message="You too, @yan?", ReplyTo=root)
+    (item,) = office.call(office.yan, "inbox", Unread=True, Personal=True)["Messages"]
+    assert (item["Message"], item["Question"]) == ("You too, @yan?", "@all Lunch? " + "x" * 288 + "…")
+
+    first = office.call(office.yan, "unread_rooms", Limit=1)
+    ((thread,),) = (room["Threads"] for room in first["Rooms"])
+    assert (thread["Question"]["Message"], thread["NewReplies"]) == (item["Question"], 1)
+    rest = office.call(office.yan, "unread_rooms", Before=first["Before"])
+    assert ([room["Latest"][0]["Message"] for room in rest["Rooms"]], "Before" in rest) == ([TEXT], False)

@@ -380,6 +380,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/hooks/{id}", "delete"): [("/rooms/a/hooks/1", b"", 404)],
         ("/rooms/{room}/hooks/{id}/retry", "post"): [("/rooms/a/hooks/1/retry", b"", 404)],
         ("/me/inbox", "get"): [("/me/inbox", b"", 401)],
+        ("/me/inbox/rooms", "get"): [("/me/inbox/rooms", b"", 401)],
         ("/me/inbox/count", "get"): [("/me/inbox/count", b"", 401)],
         ("/me/rooms/{room}/done", "put"): [("/me/rooms/a/done", b"{", 401)],
         ("/me/read", "post"): [("/me/read", b"", 401)],
