@@ -59,6 +59,10 @@ export type Feeds = {
   rights: {
     MemberRights: MemberRightsFrame;
   };
+  tasks: {
+    MyTasks: MyTasksFrame;
+    OpenTasks: OpenTasksFrame;
+  };
   nodes: {
     Nodes: NodesFrame;
   };
@@ -129,6 +133,7 @@ export type Answers = {
     "rooms/{}/messages/{}": null;
     "rooms/{}/messages/{}/link-preview": null;
     "rooms/{}/messages/{}/reactions/{}": null;
+    "rooms/{}/messages/{}/task": null;
     "rooms/{}/people/{}": null;
     "rooms/{}/pins/{}": null;
     "rooms/{}/reminders/{}": null;
@@ -174,6 +179,7 @@ export type Answers = {
     "me/sessions": ListedSession[];
     "me/settings": OwnSettings;
     "me/sign-on": OwnSignOn;
+    "me/tasks": TaskItem[];
     "me/threads/{}": MyThread[];
     "me/writing": WritingChoices;
     "openapi.json": Record<string, unknown>;
@@ -198,6 +204,7 @@ export type Answers = {
     "rooms/{}/reminders": RoomReminder[];
     "rooms/{}/retention": RoomRetention;
     "rooms/{}/settings": RoomSettings;
+    "rooms/{}/tasks": Message[];
     "rooms/{}/topic": Topic;
     "search": Found[];
     "team/assistants": AssistantSettings;
@@ -357,6 +364,7 @@ export type Answers = {
     "rooms/{}": RoomPrivacy;
     "rooms/{}/members/{}": RoomMember;
     "rooms/{}/messages/{}/reactions/{}": null;
+    "rooms/{}/messages/{}/task": Task;
     "rooms/{}/people/{}": null;
     "rooms/{}/pins/{}": null;
     "rooms/{}/polls/{}": null;
@@ -1447,6 +1455,7 @@ export type Message = {
   ByAssistant?: boolean;
   Bot?: boolean;
   Guest?: boolean;
+  Task?: Task;
   Pinned?: boolean;
   Replies?: number;
   LastReplyID?: number;
@@ -1504,6 +1513,7 @@ export type MyRoom = {
   Title?: string;
   Archived?: boolean;
   Announcements?: boolean;
+  TaskPerThread?: boolean;
   External?: boolean;
   Retention?: RoomLimits;
   Notes?: boolean;
@@ -1512,6 +1522,7 @@ export type MyRoom = {
   Invited?: boolean;
   Closed?: boolean;
   Topic?: string;
+  OpenTasks?: number;
   Private?: boolean;
   Role?: "owner" | "member" | null;
 };
@@ -1527,6 +1538,10 @@ export type MyRoomChange = {
 export type MyRoomFrame = {
   MyRoom: MyRoom;
   Index: number;
+};
+
+export type MyTasksFrame = {
+  MyTasks: TaskCounts;
 };
 
 export type MyThread = {
@@ -1617,6 +1632,11 @@ export type NotificationsFrame = {
 export type OfferResult = {
   Mistakes: Record<string, string>;
   Closes: "" | "all" | "form";
+};
+
+export type OpenTasksFrame = {
+  RoomName: string;
+  OpenTasks: number;
 };
 
 export type OtherHistory = {
@@ -1916,6 +1936,7 @@ export type Room = {
   Title?: string;
   Archived?: boolean;
   Announcements?: boolean;
+  TaskPerThread?: boolean;
   External?: boolean;
   Retention?: RoomLimits;
   Notes?: boolean;
@@ -1924,6 +1945,7 @@ export type Room = {
   Invited?: boolean;
   Closed?: boolean;
   Topic?: string;
+  OpenTasks?: number;
   Direct?: string[] | null;
   Private?: boolean;
   Role?: "owner" | "member" | null;
@@ -1988,12 +2010,14 @@ export type RoomSettings = {
   Title: string;
   Archived: boolean;
   Announcements: boolean;
+  TaskPerThread?: boolean;
 };
 
 export type RoomSettingsChange = {
   Title?: string;
   Archived?: boolean;
   Announcements?: boolean;
+  TaskPerThread?: boolean;
 };
 
 export type RoomSettingsFrame = {
@@ -2161,6 +2185,22 @@ export type StreamStart = {
   Claims?: boolean;
   BuiltInCalls?: boolean;
   Behind?: boolean;
+};
+
+export type Task = {
+  State: "open" | "done";
+  Assignee?: string;
+  By?: string;
+};
+
+export type TaskCounts = {
+  ForMe: number;
+  Waiting: number;
+};
+
+export type TaskItem = {
+  RoomName: string;
+  Post: Message;
 };
 
 export type Team = {

@@ -128,6 +128,29 @@ export class Calls extends PlainCalls {
     return resultPage(await this.#response("GET", "me/saved", undefined, pageQuery({ limit, before })));
   }
 
+  // ---- tasks
+
+  /**
+   * The tasks that are assigned to the account, newest first. With `by: "me"`, those that it waits for.
+   * @param {{ by?: "me", state?: "open" | "done", limit?: number, before?: number | null }} [page]
+   * @returns {Promise<ResultPage<"me/tasks">>}
+   */
+  async myTasks({ by, state, limit, before } = {}) {
+    const query = { ...pageQuery({ limit, before }), ...(by && { by }), ...(state && { state }) };
+    return resultPage(await this.#response("GET", "me/tasks", undefined, query));
+  }
+
+  /**
+   * The messages of a room that are tasks, newest first.
+   * @param {string} room
+   * @param {{ state?: "open" | "done", limit?: number, before?: number | null }} [page]
+   * @returns {Promise<ResultPage<"rooms/{}/tasks">>}
+   */
+  async roomTasks(room, { state, limit, before } = {}) {
+    const query = { ...pageQuery({ limit, before }), ...(state && { state }) };
+    return resultPage(await this.#response("GET", `${roomPath(room)}/tasks`, undefined, query));
+  }
+
   // ---- the inbox and threads
 
   /**

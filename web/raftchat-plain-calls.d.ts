@@ -1561,6 +1561,27 @@ export class PlainCalls {
   }): Promise<api.Answers["DELETE"]["rooms/{}/people/{}"]>;
 
   /**
+   * Make a task a plain message again. `DELETE /rooms/{room}/messages/{id}/task`
+   *
+   * 204 also if there is no such task. It counts for `--post-rate`.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  removeTask(room: string, id: number): Promise<api.Answers["DELETE"]["rooms/{}/messages/{}/task"]>;
+  /**
+   * Make a task a plain message again. `DELETE /rooms/{room}/messages/{id}/task`
+   *
+   * 204 also if there is no such task. It counts for `--post-rate`.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  removeTask(options: {
+    room: string;
+    /** The message's ID. */
+    id: number;
+  }): Promise<api.Answers["DELETE"]["rooms/{}/messages/{}/task"]>;
+
+  /**
    * Turn the authenticator app off. `DELETE /me/totp`
    *
    * It needs a login and the password, which counts for `--login-attempts`. Recovery codes end with the last
@@ -2262,6 +2283,44 @@ export class PlainCalls {
     /** The language of pushes and notices without `Language`. The web client sets it to the browser's. */
     browserLanguage?: string;
   }): Promise<api.Answers["PUT"]["me/settings"]>;
+
+  /**
+   * Make a message a task, or change its task. `PUT /rooms/{room}/messages/{id}/task`
+   *
+   * For a message that is no reply, and for every account that may post in the room. What is left out stays. A few
+   * seconds later, a direct message tells a new assignee, or those who wait that it is done. It counts for
+   * `--post-rate`.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  setTask(room: string, id: number, options?: {
+    /** A new task is `open`. */
+    state?: "done" | "open";
+    /** An account that can read the room. null or empty: nobody. */
+    assignee?: string | null;
+    /** The present assignee. Without it, changing somebody else's assignment gets 409 `task_taken`. */
+    replaces?: string | null;
+  }): Promise<api.Answers["PUT"]["rooms/{}/messages/{}/task"]>;
+  /**
+   * Make a message a task, or change its task. `PUT /rooms/{room}/messages/{id}/task`
+   *
+   * For a message that is no reply, and for every account that may post in the room. What is left out stays. A few
+   * seconds later, a direct message tells a new assignee, or those who wait that it is done. It counts for
+   * `--post-rate`.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  setTask(options: {
+    room: string;
+    /** The message's ID. */
+    id: number;
+    /** A new task is `open`. */
+    state?: "done" | "open";
+    /** An account that can read the room. null or empty: nobody. */
+    assignee?: string | null;
+    /** The present assignee. Without it, changing somebody else's assignment gets 409 `task_taken`. */
+    replaces?: string | null;
+  }): Promise<api.Answers["PUT"]["rooms/{}/messages/{}/task"]>;
 
   /**
    * Change the team's settings. `PUT /team/settings`

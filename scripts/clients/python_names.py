@@ -28,6 +28,7 @@ FORMS = {
     "Scheduled": "Scheduled()",
     "Section": "Section(id, name, collapsed, rooms, position=0)",
     "Session ListedSession": "Session(id, kind, label, rooms, created_at, expires_at, current, read_only, created_by)",
+    "TaskItem": "TaskItem()",
     "Team": "TeamProfile(name, closed, logo)",
     "TeamMail": "MailSettings(url, needs_password, sender: From)",
     "TeamPush": "PushSettings(key, on, contact='')",
@@ -54,4 +55,4 @@ WITH_ROOM = {"RoomSettings"}
 """Classes that also name their room, which only the request or the frame has."""
 WITH_METHODS = {"Invite", "Message", "Profile"}
 """Classes with a base in `client/answer_methods.py`."""
-WITH_TO_JSON = {"Message", "Reaction"}
+WITH_TO_JSON = {"Message", "Reaction", "Task"}

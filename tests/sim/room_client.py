@@ -39,6 +39,7 @@ from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
 from tests.support.chat.mail_commands import about_mail
+from tests.support.chat.task_commands import about_tasks
 from tests.support.reference_log.log import pack
 
 from .client import Client
@@ -126,8 +127,19 @@ class RoomClient(Client):
                 batch.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
                 self.tries.append(batch[-1])
             batch.append(self._about_a_call(state, random.choice(sessions)[0]))
+        if all(node.maintenance.state.level >= 7 for node in simulation.up()):
+            batch += self._about_a_task()
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
+
+    def _about_a_task(self) -> list[Post]:
+        random, simulation = self._random, self._simulation
+        if not (messages := [post for post in simulation.clients.posts[-6:] if post.outcome == "ok"]):
+            return []
+        message, state = random.choice(messages), random.choice(simulation.up()).maintenance.state
+        commands = about_tasks(random, state, simulation.account_client.accounts, message.room, message.index)
+        self.tries.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
+        return self.tries[-1:]
 
     def _about_a_call(self, state: ChatState, account: int) -> Post:
         """A call's line is numbered among the messages, so the checkers follow it like any other."""

@@ -218,8 +218,8 @@ def _advance_rightful(state: ChatState, source: Source, last_index: int) -> None
 def _apply_rightful(state: ChatState, source: Source, last_index: int, runs: Sequence[Run]) -> None:
     apply_runs(state, last_index, runs)
     rich = [index for run in runs for index in run.referring]
-    if restricted := state.room_settings.restricted:
-        judged = [index for run in runs if run.kind == KIND_POST and run.key in restricted for index in run.indexes]
+    if watched := state.room_settings.watched:
+        judged = [index for run in runs if run.kind == KIND_POST and run.key in watched for index in run.indexes]
         refused = {at for at in sorted(judged) if not _admits(state, source.entries(at, at)[0])}
         rich = [index for index in rich if index not in refused]
     _apply_members_at(state, source, rich)

@@ -254,6 +254,8 @@ class MessageImported(Struct, frozen=True):
     """The members that the import does not know itself. They may be malformed."""
     account_of: Callable[[str], int | None]
     """By a name in the export."""
+    author: int = 0
+    """The account that wrote it. 0: none did."""
     commands: list[Command] = field(default_factory=list)
     last_commands: list[Command] = field(default_factory=list)
     """These follow all messages, so that no later message undoes them."""

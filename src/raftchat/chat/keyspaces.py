@@ -51,3 +51,8 @@ class Space(IntEnum):
 
     SECTION_OF_ROOM = 56
     SECTIONS_WITH_ROOM = 57
+
+    TASK = 64
+    TASKS_IN_ROOM = 65
+    TASKS_OF_ACCOUNT = 66
+    TASKS_ASSIGNED_IN_ROOM = 67

@@ -90,6 +90,7 @@ from raftchat.chat.rooms.topics import Topics
 from raftchat.chat.rooms.trash import Trash
 from raftchat.chat.schedule.clock import Clock
 from raftchat.chat.schedule.schedule import Schedule
+from raftchat.chat.tasks.tasks import Tasks
 from raftchat.chat.team.built_in_calls import BuiltInCalls
 from raftchat.chat.team.calls import Calls
 from raftchat.chat.team.default_rooms import DefaultRooms
@@ -189,6 +190,7 @@ class ChatState:
     lapses: Lapses
     openness: Openness
     due_notices: DueNotices
+    tasks: Tasks
     migrations: Migrations
 
     def __init__(self) -> None:

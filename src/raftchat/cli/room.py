@@ -62,15 +62,27 @@ def _member_path(name: str, user: str, kind: str = "members") -> str:
 @click.option("--title", help="Shown instead of NAME, which stays the address. Empty: none.")
 @click.option("--archived/--not-archived", default=None, help="An archived room is read, but not written in.")
 @click.option("--announcements/--no-announcements", default=None, help="Only owners and administrators can post.")
-def set_settings(url: str, name: str, title: str | None, archived: bool | None, announcements: bool | None) -> None:
+@click.option("--task-per-thread/--no-task-per-thread", default=None, help="Each new thread is an open task.")
+def set_settings(
+    url: str,
+    name: str,
+    title: str | None,
+    archived: bool | None,
+    announcements: bool | None,
+    task_per_thread: bool | None,
+) -> None:
     """Change the settings of the room NAME, and show them."""
     given = {"Title": title, "Archived": archived, "Announcements": announcements}
     with api.exit_on_error(), lookalikes.hints(url, room=name):
         change = {member: value for member, value in given.items() if value is not None}
+        if task_per_thread is not None:  # Not in `given`, because the answer of a node of 0.6.0 lacks it.
+            change["TaskPerThread"] = task_per_thread
         now = api.require_object(url, api.send(url, f"{_path(name)}/settings", "PUT", change), *given)
     output.echo(f"title:         {now['Title'] or '(none)'}")
     output.echo(f"archived:      {'yes' if now['Archived'] else 'no'}")
     output.echo(f"announcements: {'yes' if now['Announcements'] else 'no'}")
+    if now.get("TaskPerThread"):
+        output.echo("tasks:         one for each thread")
 
 
 @room.command(epilog=example("raft-chat room defaults general news", "raft-chat room defaults --all"))

@@ -18,6 +18,7 @@ from raftchat.client.rooms import RoomCalls
 from raftchat.client.schedule import ScheduleCalls
 from raftchat.client.search import SearchCalls
 from raftchat.client.stream import Stream
+from raftchat.client.tasks import TaskCalls
 from raftchat.client.team import TeamCalls
 from raftchat.client.timing import Backoff
 
@@ -26,6 +27,7 @@ class Client(
     MessageCalls,
     SearchCalls,
     InboxCalls,
+    TaskCalls,
     ScheduleCalls,
     FileCalls,
     RoomCalls,

@@ -289,4 +289,7 @@ class SyncClient(SyncPlainCalls):
     unread_rooms = _each(Client.unread_rooms)
     my_threads = _call(Client.my_threads)
 
+    my_tasks = _each(Client.my_tasks)
+    room_tasks = _each(Client.room_tasks)
+
     download_own_data = _call(Client.download_own_data)

@@ -89,7 +89,7 @@ class History:
             self._add(copies)
         self._add_edits(before_ms=TIME_MAX_MS)
         for command in self._last_commands:
-            self._log.append(command, "a thread that was left", command.key.decode())
+            self._log.append(command, "a task, or a thread that was left", command.key.decode())
         self._roster.attention.add_followers()
 
     def _add_edits(self, *, before_ms: int) -> None:
@@ -209,7 +209,9 @@ class History:
         for number, copy in copies:
             if copy.others:
                 thread, account_of = members.get("Thread", id), partial(self._account_of, number)
-                self._add_others(MessageImported(key, id, thread, copy.others, account_of), message)
+                is_own = message.hook is None and not members["Guest"]
+                author = account_of(copy.user) or 0 if is_own and not has_no_account else 0
+                self._add_others(MessageImported(key, id, thread, copy.others, account_of, author), message)
 
     def _is_one_piece(self, text: str) -> bool:
         return len(text.encode()) <= self._log.config.message_size_max_bytes

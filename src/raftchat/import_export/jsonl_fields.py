@@ -22,7 +22,7 @@ _FILE = (
 _MESSAGE = (
     "RoomName Room Private ID PostedAt EditedAt User Message ReplyTo Thread ThreadOnly Replies LastReplyID Pinned Guest"
     " Hook Mentions Reactions Files Namesakes Call Reminder FirstMessage LinkPreview Poll ByAssistant Bot BuiltInCall"
-    f" SavedBy FollowedBy UnfollowedBy KeepUnread Scheduled PreviewRequested Confirm Post {_OF_BOTS}"
+    f" Task SavedBy FollowedBy UnfollowedBy KeepUnread Scheduled PreviewRequested Confirm Post {_OF_BOTS}"
 )
 _ROOM = (
     "Room Kind Private Notes Topic Retention RetentionByOwner Creator ArchivedByCreator Members DeletedMembers "
@@ -38,6 +38,7 @@ _USED = {
         "Hook": "ID Icon IconURL",
         "Reactions": "Emoji Users Count",
         "Reminder": "RoomName ID",
+        "Task": "State Assignee By",
         "FirstMessage": "Gone PostedAt",
         "LinkPreview": "URL Host Title Description Picture",
         "Scheduled": "ID At Kind ForRoom RoomName Message SavedID ReplyTo ThreadOnly Files LinkPreview Repeat Error"

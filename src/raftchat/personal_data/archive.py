@@ -59,6 +59,7 @@ def _lists(words: Catalog) -> dict[str, tuple[str, Callable[[Subject], Rows]]]:
         "reactions": (words.t("Reactions and votes"), writings.reactions),
         "other-files": (words.t("Other files"), writings.other_files),
         "saved": (words.tc("list of messages", "Saved"), writings.saved),
+        "tasks": (words.t("Tasks"), writings.tasks),
         "rooms": (words.t("Rooms"), account.rooms),
         "threads": (words.t("Followed threads"), account.threads),
         "logins": (words.t("Logins and tokens"), account.logins),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import closing
-from itertools import islice
+from itertools import islice, product
 
 import orjson
 
@@ -13,6 +13,7 @@ from raftchat.chat.conversation.polls import OPTION_EMOJI, option_emoji, poll_in
 from raftchat.chat.messages.rendering import render_edited
 from raftchat.chat.schedule.commands import REMINDER_SIGN
 from raftchat.chat.schedule.schedule import described
+from raftchat.chat.tasks.rows import Role
 from raftchat.personal_data.subject import Row, Rows, Subject, time_text
 from raftchat.search import query
 from raftchat.search.every_match import EveryMatch
@@ -119,3 +120,16 @@ def saved(subject: Subject) -> Rows:
     while found := list(islice(state.saved.below(subject.account.id, below), _BATCH)):
         below = found[-1][0]
         yield from (subject.room(key) | {"ID": id} for id, key in found)
+
+
+def tasks(subject: Subject) -> Rows:
+    """Yield the IDs of the tasks that are assigned to the account, or that it waits for."""
+    state = subject.state
+    for role, is_done in product(Role, (False, True)):
+        below = state.applied_index + 1
+        shown = {"State": "done" if is_done else "open", "Role": role.name.lower()}
+        while found := list(
+            islice(state.tasks.rows.of_account(subject.account.id, role, below, is_done=is_done), _BATCH)
+        ):
+            below = found[-1][0]
+            yield from (subject.room(key) | {"ID": id} | shown for id, key in found)

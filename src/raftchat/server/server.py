@@ -79,6 +79,7 @@ from raftchat.server.jobs.reachability.watch import Reachability
 from raftchat.server.jobs.restart_turns.keeper import TurnKeeper, TurnWatch
 from raftchat.server.jobs.timer.accounts import AccountDuties
 from raftchat.server.jobs.timer.answers import AnswerDuties
+from raftchat.server.jobs.timer.tasks import TaskNotices
 from raftchat.server.jobs.timer.timer import Timer
 from raftchat.server.jobs.trash_expiry import TrashExpiry
 
@@ -107,6 +108,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     AuditExpiry: "removing old audit records",
     Timer: "posting what is scheduled",
     AccountDuties: "ending access and posting security alerts",
+    TaskNotices: "posting notices about tasks",
     AnswerDuties: "ending abandoned answers",
     LatePreviews: "adding previews of links",
     CallLines: "writing the lines of calls",
@@ -123,6 +125,7 @@ _WRITING_UNASKED = (
     Refreshing,
     HealthWatch,
     AccountDuties,
+    TaskNotices,
     AnswerDuties,
     LatePreviews,
     CallLines,

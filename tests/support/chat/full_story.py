@@ -69,6 +69,7 @@ from tests.support.chat.identity_commands import about_externals, about_factors,
 from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 from tests.support.chat.settings import random_change
+from tests.support.chat.task_commands import about_tasks
 
 SHAPES = values._shapes()
 OPERATIONS = {(kind, act) for kind in COMMANDS for act in (kind in SHAPES and values._acts(SHAPES[kind])) or [None]}
@@ -155,6 +156,7 @@ class FullStory(Story):
         groups += [self._audit, self._assistants, self._assistants] * (level >= 5)
         groups += [self._sections] * (level >= 5)
         groups += [lambda: about_suspensions(random, self.state, self.account, self.by)] * 2 * (level >= 7)
+        groups += [self._tasks] * 2 * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)
         groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
         groups += [lambda: about_bucket(random, self.state)] * 2 * (level >= 6)
@@ -225,6 +227,9 @@ class FullStory(Story):
         options += [{"LinkPreview": self._link_preview()}] * (level >= 5)
         options += [{"Bot": True}, {"ByAssistant": True}] * (level >= 6)
         return {name: value for each in options if self.random.random() < 0.25 for name, value in each.items()}
+
+    def _tasks(self):
+        return about_tasks(self.random, self.state, (self.account, self.other), self.key, self._message() or 1)
 
     def _votes(self):
         poll = polls.new_poll(TEXT, ["yes", "no"], multiple=False)

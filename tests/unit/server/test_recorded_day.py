@@ -43,7 +43,7 @@ from raftchat.server.jobs.call_lines import CallLines
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.worker import Worker, running
 
-FLAGS = "conversation settings presence pictures team people me saved threads inbox ephemeral"
+FLAGS = "tasks conversation settings presence pictures team people me saved threads inbox ephemeral"
 EVERYTHING = "&".join(f"{flag}=true" for flag in FLAGS.split())
 TEXT = 'a "quoted" \\ / ü \U0001f600'
 TOKENS = {name: new_token(name.encode().ljust(32)) for name in ("ada", "bob", "script", "robot")}
@@ -140,6 +140,7 @@ def live(day: Day) -> None:
     day.ask("ada", "PUT /rooms/hall/topic", Topic=TEXT)
     day.ask("ada", "PUT /rooms/hall/settings", Title=TEXT)
     day.ask("bob", f"PUT /me/saved/hall/{root}")
+    day.ask("bob", f"PUT /rooms/hall/messages/{root}/task", Assignee="bob")
     day.ask("bob", f"PUT /me/threads/hall/{root}", Following=False)
     day.ask("bob", "PUT /me/settings", QuietFrom="19:00", QuietTo="07:00")
     day.ask("ada", "POST /me/read")

@@ -59,7 +59,10 @@ class EndAccess(ExternalAct, tag="end"):
 
 
 class ExternalChanged(NamedTuple):
-    """An event: the account became external, stopped being so, or gained or lost a public room."""
+    """An event: the account became external, stopped being so, or gained or lost a public room.
+
+    Of a gained room, only the journal is told.
+    """
 
     account: int
 
@@ -136,7 +139,8 @@ class Externals(Part):
     def _remove_from_room(self, state: ChatState, account: int, key: bytes) -> None:
         if key in self.rooms.get(account, ()):
             self.rooms[account].remove(key)
-            self._journal.note(ExternalChanged(account))
+            self._journal.note(changed := ExternalChanged(account))
+            state.tell(changed)
             state.commands += 1  # Leaving is a mark, and marks otherwise keep cached rights.
 
     @on(Requesting)
@@ -159,7 +163,8 @@ class Externals(Part):
                 self.rooms[account.id] = set()
             else:
                 state.tell(BecameMember(account.id))
-            self._journal.note(ExternalChanged(account.id))
+            self._journal.note(changed := ExternalChanged(account.id))
+            state.tell(changed)
 
     @on(Left)
     def _leave(self, state: ChatState, left: Left) -> None:

@@ -169,7 +169,7 @@ class Threads(TablePart, ThreadRows):
         if isinstance(given, BeginThread):
             self._begin(state, entry, given)
         elif isinstance(given, MarkThread) and _may_follow(state, given.by, key):
-            self._mark(state, entry, given)
+            self._mark(state, key, given)
         elif isinstance(given, MarkThreadUnread) and _may_follow(state, given.by, key):
             self._mark_unread(state, key, given)
         else:
@@ -189,8 +189,13 @@ class Threads(TablePart, ThreadRows):
             }
             self._store(key, root, _with_earlier_replies(state, key, root, thread)._replace(is_begun=True), places)
 
-    def _mark(self, state: ChatState, entry: Entry, given: MarkThread) -> None:
-        key, root = entry.key, given.id
+    def follow(self, state: ChatState, key: bytes, root: int, account: int) -> None:
+        """Make an account follow a live message's thread from now on, if it may. Only for a command's effect."""
+        if _may_follow(state, account, key):
+            self._mark(state, key, MarkThread(root, account, following=True))
+
+    def _mark(self, state: ChatState, key: bytes, given: MarkThread) -> None:
+        root = given.id
         stored = self.get(key, root)
         thread = _with_earlier_replies(state, key, root, stored or Thread())
         if given.following is None and stored is None and not thread.last_reply:

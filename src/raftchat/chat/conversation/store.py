@@ -324,6 +324,10 @@ class Conversation(TablePart):
         self.rows.put(self._number(changed.key), changed.id, tag, other, changed.stamp)
         self._journal.note(changed)
 
+    def touch(self, changed: Changed) -> None:
+        """Stamp a live message that is served differently for another reason, such as its task."""
+        self._add(changed, REMOVAL, 0)
+
     def _take_away(self, changed: Changed, tag: int, other: int) -> None:
         self._remove(self.rooms[changed.key], changed.id, tag, other)
         self._add(changed, REMOVAL, 0)

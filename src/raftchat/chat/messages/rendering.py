@@ -13,6 +13,7 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.messages.change_rows import Change
 from raftchat.chat.messages.message import fields_of
 from raftchat.chat.state import ChatState
+from raftchat.chat.tasks.rendering import with_tasks
 from raftchat.common.units import rfc3339
 
 
@@ -26,13 +27,14 @@ class Reader(Protocol):
 def render_messages(
     state: ChatState, reader: Reader, key: bytes, ids: Sequence[int], name_of: Callable[[int], bytes] | None = None
 ) -> bytes:
-    """A JSON array of these live messages of a room, with their edits, reactions, pins and replies.
+    """A JSON array of these live messages of a room, with their edits, reactions, pins, replies and tasks.
 
     `name_of`: a cached `name_json`. Raises the log's read errors.
     """
     changes = state.changes.among(key, sorted(ids)) if state.changes.in_room(key) else None
     stored = render_with_edits(changes, reader, ids) if changes else reader.page(ids)
-    return state.conversation.decorated(key, stored, name_of or partial(name_json, state))
+    page = state.conversation.decorated(key, stored, name_of or partial(name_json, state))
+    return with_tasks(state, key, ids, page) if key in state.tasks.rooms else page
 
 
 def name_json(state: ChatState, account: int) -> bytes:

@@ -46,10 +46,10 @@ def apply_plain_posts(state, runs, last_index, bint with_members=False):
     """Python twin: `chat/apply.py::apply_runs`."""
     cdef PyObject *found
     cdef list posted_to = []
-    rooms, restricted = state.rooms, state.room_settings.restricted
+    rooms, watched = state.rooms, state.room_settings.watched
     for run in runs:
         key = run.key
-        if run.kind != KIND_POST or (run.referring and not with_members) or key in restricted:
+        if run.kind != KIND_POST or (run.referring and not with_members) or key in watched:
             return False
         found = PyDict_GetItemWithError(rooms, key)
         if found == NULL:

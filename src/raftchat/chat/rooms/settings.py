@@ -64,6 +64,12 @@ class PostRefused(NamedTuple):
     id: int
 
 
+class PostAdmitted(NamedTuple):
+    """An event: a post to one of the `watched` rooms was counted, and not refused."""
+
+    entry: Entry
+
+
 class SettingsOfRooms(Part):
     """It needs no limit of its own: only a room that exists gets settings, and only from its managers."""
 
@@ -76,6 +82,8 @@ class SettingsOfRooms(Part):
         """By room key. Other rooms have `DEFAULT`."""
         self.restricted: set[bytes] = set()
         """The keys of the rooms that refuse some posts."""
+        self.watched: set[bytes] = set()
+        """The keys of the rooms whose posts are applied one by one: the restricted ones, and those that open tasks."""
         self._changed_at: dict[bytes, int] = {}
 
     def __bool__(self) -> bool:
@@ -112,13 +120,14 @@ class SettingsOfRooms(Part):
         return not may_announce(state, key, state.accounts.by_id.get(session[0]))
 
     def admits(self, state: ChatState, post: Entry) -> bool:
-        """Judge a post to a restricted room that was just counted. One that is not admitted is deleted."""
+        """Judge a post to a watched room that was just counted. One that is not admitted is deleted."""
         try:
             user = str(orjson.loads(b"{%b}" % post.value).get("User"))
         except ValueError:
             user = ""  # No version halts at a malformed post.
         refusal = self.post_refusal(state, post.key, user, members_in(post.value))
         if refusal is None:
+            state.tell(PostAdmitted(post))
             return True
         state.changes.void(state.room(post.key), post.key, post.index)
         state.refuse_write(post.index, refusal)
@@ -152,6 +161,7 @@ class SettingsOfRooms(Part):
     def _store(self, key: bytes, settings: RoomSettings, index: int) -> None:
         self.of[key], self._changed_at[key] = settings, index
         (self.restricted.add if settings.archived or settings.announcements else self.restricted.discard)(key)
+        (self.watched.add if key in self.restricted or settings.task_per_thread else self.watched.discard)(key)
 
     @on(RoomRemoved)
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
@@ -168,6 +178,7 @@ class SettingsOfRooms(Part):
         if self.of.pop(key, None) is not None:
             del self._changed_at[key]
             self.restricted.discard(key)
+            self.watched.discard(key)
             self._journal.note(SettingsChanged(key))
 
     @on(RoomExported)

@@ -66,6 +66,14 @@ class RoomSettings(Settings, frozen=True):
             first_export_wins=True,
         ),
     ] = False
+    task_per_thread: Annotated[
+        bool,
+        Setting(
+            "Each new message that is no reply becomes an open task, except calls and automatic mails.",
+            level=7,
+            first_export_wins=True,
+        ),
+    ] = False
 
 
 class PersonSettings(Settings, frozen=True):

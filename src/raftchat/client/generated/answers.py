@@ -59,6 +59,8 @@ __all__ = [
     "Session",
     "Settings",
     "SoleRoom",
+    "Task",
+    "TaskItem",
     "TeamProfile",
     "TeamSettings",
     "TotpSecret",
@@ -712,7 +714,7 @@ class Message(MessageMethods):
     scheduled: int | None = None
     """The cluster posted it for this item of `/me/scheduled`."""
     reminder: Mapping[str, Any] | None = field(default=None, hash=False)
-    """The saved message that this reminds of."""
+    """The saved message or the task that this notice is about."""
     call: str | None = None
     """The URL of the meeting that it invites to. An edit removes it."""
     built_in_call: Mapping[str, Any] | None = field(default=None, hash=False)
@@ -743,6 +745,7 @@ class Message(MessageMethods):
     """
     guest: bool = False
     """It was posted without a login, in a team that had an administrator. `User` proves nothing."""
+    task: Task | None = None
     pinned: bool = False
     """`true` if the message is pinned, and otherwise left out."""
     last_reply_id: int | None = None
@@ -787,6 +790,7 @@ class Message(MessageMethods):
             get("ByAssistant", False),
             get("Bot", False),
             get("Guest", False),
+            None if get("Task") is None else Task.from_json(value["Task"]),
             get("Pinned", False),
             get("LastReplyID"),
             get("Gone"),
@@ -850,6 +854,8 @@ class Message(MessageMethods):
             value["Bot"] = self.bot
         if self.guest:
             value["Guest"] = self.guest
+        if self.task:
+            value["Task"] = self.task.to_json()
         if self.pinned:
             value["Pinned"] = self.pinned
         if self.last_reply_id:
@@ -1147,6 +1153,10 @@ class Room:
     """Only owners, administrators and their hooks can post (403 `announcements_only`). All may reply and react. Left
     out at its default, unless that is `true`.
     """
+    task_per_thread: bool = False
+    """Each new message that is no reply becomes an open task, except calls and automatic mails. Left out at its
+    default, unless that is `true`.
+    """
     external: bool = False
     """`true` if an external person may read the room."""
     retention: Mapping[str, Any] | None = field(default=None, hash=False)
@@ -1160,6 +1170,8 @@ class Room:
     """In your own list, `true` if you have joined the room only by an unread message."""
     closed: bool = False
     """In your own list, `true` for a direct room from your `Joined: false` to its next message."""
+    open_tasks: int | None = None
+    """Left out if no task is open, or you may not read the room."""
     private: bool = False
     """`true` for a private room."""
     role: str | None = None
@@ -1180,6 +1192,7 @@ class Room:
             get("Title", ''),
             get("Archived", False),
             get("Announcements", False),
+            get("TaskPerThread", False),
             get("External", False),
             get("Retention"),
             get("Notes", False),
@@ -1187,6 +1200,7 @@ class Room:
             get("DoneID"),
             get("Invited", False),
             get("Closed", False),
+            get("OpenTasks"),
             get("Private", False),
             get("Role"),
         )
@@ -1237,11 +1251,19 @@ class RoomSettings:
     """
     announcements: bool = False
     """Only owners, administrators and their hooks can post (403 `announcements_only`). All may reply and react."""
+    task_per_thread: bool = False
+    """Each new message that is no reply becomes an open task, except calls and automatic mails."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> RoomSettings:
         get: Any = value.get
-        return cls(get("RoomName", ""), get("Title", ""), get("Archived", False), get("Announcements", False))
+        return cls(
+            get("RoomName", ""),
+            get("Title", ""),
+            get("Archived", False),
+            get("Announcements", False),
+            get("TaskPerThread", False),
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -1412,6 +1434,42 @@ class SoleRoom:
     def from_json(cls, value: Mapping[str, Any]) -> SoleRoom:
         get: Any = value.get
         return cls(get("RoomName", ""), get("Messages", 0), get("Direct", False))
+
+
+@dataclass(frozen=True, slots=True)
+class Task:
+    state: str = ""
+    assignee: str | None = None
+    """Left out if nobody has the task."""
+    by: str | None = None
+    """Who made the message a task. Left out if its room did."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Task:
+        get: Any = value.get
+        return cls(get("State", ""), get("Assignee"), get("By"))
+
+    def to_json(self) -> dict[str, Any]:
+        """In the API's form."""
+        value: dict[str, Any] = {}
+        value["State"] = self.state
+        if self.assignee:
+            value["Assignee"] = self.assignee
+        if self.by:
+            value["By"] = self.by
+        return value
+
+
+@dataclass(frozen=True, slots=True)
+class TaskItem:
+    room: str
+    """1 to 255 bytes of UTF-8, without control or invisible characters. Neither `.` nor `..`, and no `/`."""
+    message: Message
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> TaskItem:
+        get: Any = value.get
+        return cls(get("RoomName", ""), get("Post") and Message.from_json(value["Post"]))
 
 
 @dataclass(frozen=True, slots=True)

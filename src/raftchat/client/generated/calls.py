@@ -47,6 +47,7 @@ from raftchat.client.generated.answers import (
     Section,
     Settings,
     SoleRoom,
+    Task,
     TeamProfile,
     TeamSettings,
     TotpSecret,
@@ -949,6 +950,18 @@ class PlainCalls(AddressCalls):
         """
         await self._call("DELETE", f"/rooms/{_segment(room)}/people/{_segment(user)}")
 
+    async def remove_task(self, room: str, message_id: int) -> None:
+        """Make a task a plain message again. `DELETE /rooms/{room}/messages/{id}/task`
+
+        204 also if there is no such task. It counts for `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        room = await self.resolve_room(room)
+        await self._call("DELETE", f"/rooms/{_segment(room)}/messages/{int(message_id)}/task")
+
     async def remove_totp(self, password: str) -> None:
         """Turn the authenticator app off. `DELETE /me/totp`
 
@@ -1414,6 +1427,7 @@ class PlainCalls(AddressCalls):
         title: str | None = None,
         archived: bool | None = None,
         announcements: bool | None = None,
+        task_per_thread: bool | None = None,
     ) -> RoomSettings:
         """Change a room's settings: give it a title, archive it, or keep it for announcements. `PUT
         /rooms/{room}/settings`
@@ -1428,11 +1442,18 @@ class PlainCalls(AddressCalls):
         pins and topics get 403 `room_archived`.
         - `announcements`: Only owners, administrators and their hooks can post (403 `announcements_only`). All
         may reply and react.
+        - `task_per_thread`: Each new message that is no reply becomes an open task, except calls and automatic
+        mails.
         """
         _answer = await self._call(
             "PUT",
             f"/rooms/{_segment(room)}/settings",
-            body={"Title": title, "Archived": archived, "Announcements": announcements},
+            body={
+                "Title": title,
+                "Archived": archived,
+                "Announcements": announcements,
+                "TaskPerThread": task_per_thread,
+            },
         )
         return RoomSettings.from_json({"RoomName": room} | _answer)
 
@@ -1491,6 +1512,36 @@ class PlainCalls(AddressCalls):
             },
         )
         return Settings.from_json(_answer)
+
+    async def set_task(
+        self,
+        room: str,
+        message_id: int,
+        *,
+        state: Literal["done", "open"] | None = None,
+        assignee: str | None = None,
+        replaces: str | None = None,
+    ) -> Task:
+        """Make a message a task, or change its task. `PUT /rooms/{room}/messages/{id}/task`
+
+        For a message that is no reply, and for every account that may post in the room. What is left out stays. A
+        few seconds later, a direct message tells a new assignee, or those who wait that it is done. It counts for
+        `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        - `state`: A new task is `open`.
+        - `assignee`: An account that can read the room. null or empty: nobody. An empty text is sent as null.
+        - `replaces`: The present assignee. Without it, changing somebody else's assignment gets 409 `task_taken`.
+        """
+        room = await self.resolve_room(room)
+        _answer = await self._call(
+            "PUT",
+            f"/rooms/{_segment(room)}/messages/{int(message_id)}/task",
+            body={"State": state, "Assignee": _null_if_empty(assignee), "Replaces": replaces},
+        )
+        return Task.from_json(_answer)
 
     async def set_team_settings(self, *, keep_on_devices: bool | None = None) -> TeamSettings:
         """Change the team's settings. `PUT /team/settings`

@@ -42,6 +42,7 @@ from raftchat.client.generated.answers import (
     Section,
     Settings,
     SoleRoom,
+    Task,
     TeamProfile,
     TeamSettings,
     TotpSecret,
@@ -844,6 +845,17 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.remove_person(room=room, user=user))
 
+    def remove_task(self, room: str, message_id: int) -> None:
+        """Make a task a plain message again. `DELETE /rooms/{room}/messages/{id}/task`
+
+        204 also if there is no such task. It counts for `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.remove_task(room=room, message_id=message_id))
+
     def remove_totp(self, password: str) -> None:
         """Turn the authenticator app off. `DELETE /me/totp`
 
@@ -1276,6 +1288,7 @@ class SyncPlainCalls:
         title: str | None = None,
         archived: bool | None = None,
         announcements: bool | None = None,
+        task_per_thread: bool | None = None,
     ) -> RoomSettings:
         """Change a room's settings: give it a title, archive it, or keep it for announcements. `PUT
         /rooms/{room}/settings`
@@ -1290,12 +1303,15 @@ class SyncPlainCalls:
         pins and topics get 403 `room_archived`.
         - `announcements`: Only owners, administrators and their hooks can post (403 `announcements_only`). All
         may reply and react.
+        - `task_per_thread`: Each new message that is no reply becomes an open task, except calls and automatic
+        mails.
         """
         return self._loop.run(lambda: self._client.set_room_settings(
             room=room,
             title=title,
             archived=archived,
             announcements=announcements,
+            task_per_thread=task_per_thread,
         ))
 
     def set_settings(
@@ -1347,6 +1363,36 @@ class SyncPlainCalls:
             sound=sound,
             language=language,
             browser_language=browser_language,
+        ))
+
+    def set_task(
+        self,
+        room: str,
+        message_id: int,
+        *,
+        state: Literal["done", "open"] | None = None,
+        assignee: str | None = None,
+        replaces: str | None = None,
+    ) -> Task:
+        """Make a message a task, or change its task. `PUT /rooms/{room}/messages/{id}/task`
+
+        For a message that is no reply, and for every account that may post in the room. What is left out stays. A
+        few seconds later, a direct message tells a new assignee, or those who wait that it is done. It counts for
+        `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        - `state`: A new task is `open`.
+        - `assignee`: An account that can read the room. null or empty: nobody. An empty text is sent as null.
+        - `replaces`: The present assignee. Without it, changing somebody else's assignment gets 409 `task_taken`.
+        """
+        return self._loop.run(lambda: self._client.set_task(
+            room=room,
+            message_id=message_id,
+            state=state,
+            assignee=assignee,
+            replaces=replaces,
         ))
 
     def set_team_settings(self, *, keep_on_devices: bool | None = None) -> TeamSettings:

@@ -35,6 +35,7 @@ from raftchat.chat.rooms.settings import KIND_SETTINGS
 from raftchat.chat.rooms.topics import KIND_TOPIC
 from raftchat.chat.rooms.trash import KIND_TRASH
 from raftchat.chat.schedule.commands import KIND_SCHEDULE
+from raftchat.chat.tasks.commands import KIND_TASK
 from raftchat.chat.team.built_in_calls import KIND_CALL_SETTINGS
 from raftchat.chat.team.calls import KIND_CALLS
 from raftchat.chat.team.commands import KIND_TEAM
@@ -59,6 +60,7 @@ _KEYS = {KIND_POST: "posts", KIND_EDIT: "edits", KIND_DELETE: "deletions"} | dic
 _ACTS = {act: act for act in ("register", "disable", "delete", "password", "role", "revoke")} | {"enable": "other"}
 _KEYS_BY_ACT = {
     KIND_RESET_LINK: {"use": "password", "create": "other", "revoke": "other"},
+    KIND_TASK: {"set": "other", "remove": "other"},
     KIND_AUDIT_LIMIT: {"set": "other"},
     KIND_SIGN_ON: {"link": "password", "unlink": "other"},
     KIND_ASSISTANT: {"switch": "other", "consent": "other", "replayed": "revoke"},

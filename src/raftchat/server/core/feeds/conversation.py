@@ -10,9 +10,9 @@ from raftchat.server.core.services.fanout.reaction_frames import HOLD_MAX_S, UNS
 
 class ChangedFrame(Frame):
     meaning = (
-        "a message as it is now, because its reactions, pin or replies changed. After `since` it comes once for each"
-        " such message. `Index` is where to resume; it can equal that of the frame before. Every socket gets it"
-        " for a message that gets its `LinkPreview` after it was posted."
+        "a message as it is now, because its reactions, pin, replies or task changed. After `since` it comes once"
+        " for each such message. `Index` is where to resume; it can equal that of the frame before. Every socket gets"
+        " it for a message that gets its `LinkPreview` after it was posted."
     )
     room_name: str
     changed: Message

@@ -54,8 +54,8 @@ from raftchat.server.core.services.visibility import Login, is_external
 
 _NAMES = {"room", "since", "epoch", "login", "compact", "heartbeat"}
 """The parameters of `/ws` and the fields of frames that are taken."""
-_SHARED_NAMES = {"RoomName", "Index", "AsOf", "Settings", "conversation", "settings", "presence"}
-"""No client tells a frame by the first three. The others were released with two uses each."""
+_SHARED_NAMES = {"RoomName", "Index", "AsOf", "Settings", "conversation", "settings", "presence", "tasks"}
+"""No client tells a frame by the first three. The others have two uses each."""
 
 
 class Socket(Sink, Protocol):

@@ -53,6 +53,8 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
     # Administrators also list rooms that they may not read.
     if (topic := state.topics.text(key)) and services.visibility.sees(session, key):
         shown["Topic"] = topic
+    if (open_tasks := state.tasks.open_in(key)) and services.visibility.sees(session, key):
+        shown["OpenTasks"] = open_tasks
     if (limits := limits_json(state, key)) and services.visibility.sees(session, key):
         shown["Retention"] = limits
     if (settings := state.room_settings.of.get(key)) is None:

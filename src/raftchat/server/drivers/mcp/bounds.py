@@ -32,12 +32,18 @@ def described(schema: Json, description: str) -> Json:
     return schema | {"description": description}
 
 
+TASK = api.shape(
+    {"State": {"type": "string", "enum": ["open", "done"]}},
+    Assignee=TEXT,
+    By=described(TEXT, "Who made the message a task."),
+)
 _ALWAYS = {"ID": NUMBER, "PostedAt": TEXT, "User": TEXT, "Message": TEXT}
 _UNCHANGED = {
     "EditedAt": TEXT,
     "Thread": described(NUMBER, "Of a reply: the ID of its thread's first message."),
     "Replies": described(NUMBER, "Of a thread's first message. read_thread has them."),
     "Pinned": FLAG,
+    "Task": TASK,
     "Confirm": described(FLAG, "It asks people to confirm it with the reaction ✅. You cannot do that for them."),
     "Guest": described(FLAG, "It was posted without a login, so User proves nothing."),
     "Bot": described(FLAG, "A bot posted it."),

@@ -7,6 +7,8 @@ from typing import Annotated, Literal
 import orjson
 from msgspec import UNSET, Meta, UnsetType, field
 
+from raftchat.chat.tasks.commands import State
+from raftchat.chat.tasks.rows import Role
 from raftchat.server.core.actions.read_access import message_not_found, reach_room
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -16,6 +18,7 @@ from raftchat.server.core.views.inbox import inbox_page
 from raftchat.server.core.views.pages import PageRequest, Pages
 from raftchat.server.core.views.rooms import my_rooms_page
 from raftchat.server.core.views.search import parse_search, search_page
+from raftchat.server.core.views.tasks import Places, own_tasks, page_of, room_tasks
 from raftchat.server.drivers.mcp.bounds import (
     EXCERPT_MAX,
     FLAG,
@@ -58,6 +61,7 @@ _ROOM_DETAILS = {
     "Direct": described(array(TEXT), "Of a room for direct messages: its people."),
     "Archived": described(FLAG, "Nobody can post in it."),
     "Announcements": described(FLAG, "Only its owners and administrators begin messages; others reply."),
+    "OpenTasks": NUMBER,
     "Joined": FLAG,
     "Messages": NUMBER,
     "LastPostedAt": TEXT,
@@ -145,6 +149,31 @@ class _Inbox(Shape):
     personal: Annotated[bool, Rule("true: only direct messages and mentions of your own name, not @all.")] = False
     before: _Before = UNSET
     limit: _Limit = 20
+
+
+class _Tasks(Shape):
+    room: Annotated[RoomKey, Rule("List all tasks of this room, whoever has them.")] = field(
+        name="RoomName", default=b""
+    )
+    waiting: Annotated[bool, Rule("Without RoomName. true: the tasks that your account waits for.")] = False
+    state: State = "open"
+    before: _Before = UNSET
+    limit: _Limit = 20
+
+
+async def _tasks(context: Context, wish: _Tasks) -> Json:
+    services, before, is_done = context.services, given(wish.before), wish.state == "done"
+    if not wish.room:
+        await services.wait_current()
+        role = Role.WAITING if wish.waiting else Role.ASSIGNEE
+        places: Places = own_tasks(services, context.session, role, before, is_done=is_done)
+    elif wish.waiting:
+        raise Problem("invalid_query", "Give only one of RoomName and Waiting.")
+    else:
+        await reach_room(services, context.caller, key := await room_named(context, wish.room))
+        places = room_tasks(services, key, before, is_done=is_done)
+    rows, before = page_of(services, places, min(wish.limit, LIMIT_MAX))
+    return _found(orjson.dumps(rows), before)
 
 
 async def _search(context: Context, wish: _Search) -> Json:
@@ -264,4 +293,16 @@ TOOLS = (
         run=_inbox,
     ),
     UNREAD_ROOMS,
+    Tool(
+        name="tasks",
+        title="List tasks",
+        description=(
+            "List the messages that are tasks, newest first. By default you get the open ones that are assigned to your"
+            " account. Waiting=true lists those that it has asked for, and RoomName those of a room, such as the open"
+            " questions of a support room. If the result has Before, call again with it for more."
+        ),
+        arguments=_Tasks,
+        result=_found_schema(),
+        run=_tasks,
+    ),
 )

@@ -8,15 +8,18 @@ from typing import Annotated
 from msgspec import UNSET, Meta, UnsetType, field
 
 from raftchat.chat.conversation.emoji_names import emoji_of
+from raftchat.chat.tasks.commands import State
+from raftchat.chat.tasks.rendering import task_json
 from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
 from raftchat.server.core.actions.posting import post
 from raftchat.server.core.actions.reacting import react
 from raftchat.server.core.actions.read_access import reach_room
+from raftchat.server.core.actions.tasks import set_task
 from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
-from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.drivers.mcp.bounds import FLAG, NUMBER, TEXT, described
+from raftchat.server.core.http.shape import Rule, Shape, given
+from raftchat.server.drivers.mcp.bounds import FLAG, NUMBER, TASK, TEXT, described
 from raftchat.server.drivers.mcp.room_names import room_named, room_to_post_in
 from raftchat.server.drivers.mcp.tool import Context, Id, RoomKey, Tool
 
@@ -47,6 +50,16 @@ class _React(Shape):
     id: Annotated[Id, Rule("Of the message.")]
     emoji: Annotated[str, Rule("One emoji, such as 👍, or its name, such as :tada:.")]
     on: Annotated[bool, Rule("false: take your reaction back.")] = True
+
+
+class _SetTask(Shape):
+    room: RoomKey = field(name="RoomName")
+    id: Annotated[Id, Rule("Of a message that is no reply.")]
+    state: Annotated[State | UnsetType, Rule("A new task is open.")] = UNSET
+    assignee: Annotated[str | UnsetType, Rule("An account's name. Empty: nobody.")] = UNSET
+    replaces: Annotated[str | UnsetType, Rule("The present assignee, only if you were asked to take it from them.")] = (
+        UNSET
+    )
 
 
 async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
@@ -81,6 +94,14 @@ async def _react(context: Context, wish: _React, writer: Writer) -> Json:
     return {"ID": wish.id, "Emoji": emoji, "On": wish.on}
 
 
+async def _set_task(context: Context, wish: _SetTask, writer: Writer) -> Json:
+    services, room = context.services, await room_named(context, wish.room)
+    task = await set_task(
+        services, writer, room, wish.id, state=given(wish.state), assignee=wish.assignee, replaces=given(wish.replaces)
+    )
+    return task_json(services.replica.state, task)
+
+
 TOOLS = (
     Tool(
         name="post",
@@ -112,6 +133,18 @@ TOOLS = (
         arguments=_React,
         result=api.shape({"ID": NUMBER, "Emoji": TEXT, "On": FLAG}),
         run=_react,
+        writes=True,
+    ),
+    Tool(
+        name="set_task",
+        title="Make or change a task",
+        description=(
+            "Make a message a task, assign it, or mark it as done or open. What you leave out stays. A new assignee is"
+            " notified, and those who asked are when it is done. Repeating it changes nothing."
+        ),
+        arguments=_SetTask,
+        result=TASK,
+        run=_set_task,
         writes=True,
     ),
 )

@@ -100,6 +100,7 @@ def _conversation_shapes() -> dict[str, Json]:
     reaction = api.shape({"Emoji": {"type": "string"}, "Count": count, "Users": users})
     replies = "The number of replies in its thread. Only a thread's first message has it."
     return {
+        "Task": {"type": "object", **api.ref("Task")},
         "Pinned": {"type": "boolean", "description": "`true` if the message is pinned, and otherwise left out."},
         "Replies": count | {"description": replies},
         "LastReplyID": api.ID | {"description": "The ID of its thread's newest reply. Only with `Replies`."},

@@ -77,7 +77,7 @@ def _context_schemas() -> dict[str, Json]:
         | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
         "Scheduled": api.ID | {"description": "The cluster posted it for this item of `/me/scheduled`."},
         "Reminder": api.shape({"RoomName": {"type": "string"}, "ID": api.ID})
-        | {"description": "The saved message that this reminds of."},
+        | {"description": "The saved message or the task that this notice is about."},
     }
 
 

@@ -86,6 +86,7 @@ def details_shape(config: Config, more: Json) -> Json:
             "description": "In your own list, `true` for a direct room from your `Joined: false` to its next message.",
         },
         Topic={"type": "string", "description": "Left out if the room has no topic, or you may not read it."},
+        OpenTasks={"type": "integer", "description": "Left out if no task is open, or you may not read the room."},
         Direct={"type": ["array", "null"], "items": {"type": "string"}, "description": "The people of a direct room."},
         Private={"type": "boolean", "description": "`true` for a private room."},
         Role={"enum": ["owner", "member", None], "description": "Your role in a private room. null: none."},

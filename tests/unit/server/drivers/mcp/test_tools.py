@@ -191,7 +191,16 @@ def test_a_read_only_token_is_offered_no_tool_that_writes_and_cannot_call_one(of
     token = office.token(office.yan, ReadOnly=True)
     before = office.worker.raft.log.last_index
     offered = [tool["name"] for tool in office.rpc(token, "tools/list").json()["result"]["tools"]]
-    assert offered == ["list_rooms", "read_room", "read_thread", "search", "inbox", "unread_rooms", "read_file"]
+    assert offered == [
+        "list_rooms",
+        "read_room",
+        "read_thread",
+        "search",
+        "inbox",
+        "unread_rooms",
+        "tasks",
+        "read_file",
+    ]
     assert office.found(token, "read_room", RoomName=NAME) == [TEXT]
     assert office.refusal(token, "post", RoomName=NAME, Message="hello").startswith("token_read_only")
     assert office.refusal(token, "react", RoomName=NAME, ID=office.message, Emoji="👍").startswith("token_read_only")

@@ -9,6 +9,7 @@ from itertools import islice
 import orjson
 
 from raftchat.chat.conversation.store import Changed, Conversation, Reacted
+from raftchat.chat.tasks.rendering import with_new_task
 from raftchat.server.core.services.applying.applied import Slice
 from raftchat.server.core.services.fanout.hub import FloorOf, FrameSource, Guard
 
@@ -49,6 +50,11 @@ class ConversationFrames:
             if first_index < changed.entry:
                 found += self._source.frames(first_index, changed.entry - 1, names, floor_of)
                 first_index = changed.entry
+            if changed.id == changed.entry:  # Its room has opened a task for it.
+                own = self._source.frames(changed.id, changed.id, names, floor_of)
+                found += [(key, with_new_task(frame)) for key, frame in own]
+                first_index = changed.id + 1
+                continue
             message = None
             with self._guard(key):
                 message = self._render(key, changed.id)

@@ -1,0 +1,128 @@
+"""On the leader: tells people by a direct message that a task is theirs, or that one they wait for is done.
+
+Such a message reaches the inbox, rings and is mailed like any other. It points to the task and copies none of its text,
+which may be deleted later.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections import deque
+from enum import Enum, auto
+
+from raftchat._log import LogError
+from raftchat.chat.attention import rule
+from raftchat.chat.conversation.escaping import as_room, as_text
+from raftchat.chat.state import ChatState
+from raftchat.chat.tasks.commands import TaskNotified
+from raftchat.chat.tasks.tasks import News, may_be_assigned
+from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.faults import Postponed
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.translation import Markdown, load_catalog_for
+
+log = logging.getLogger(__name__)
+
+UNDO_S = 5.0
+"""A change notifies nobody for so long, because it may have been a wrong click."""
+_LOOK_S = 1.0
+
+
+class Notice(Enum):
+    ASSIGNED = auto()
+    REOPENED = auto()
+    DONE = auto()
+
+
+def notices_of(state: ChatState, key: bytes, id: int, news: News) -> dict[int, Notice]:
+    """By account, what it is told of a task's changes. Nobody is told of their own, and no bot of any."""
+    if (task := state.tasks.rows.get(key, id)) is None:
+        return {}
+    if task.is_done:
+        notices = {} if news.was_done else dict.fromkeys(sorted(task.askers), Notice.DONE)
+    elif task.assignee != news.old_assignee:
+        notices = {task.assignee: Notice.ASSIGNED}
+    elif news.was_done and (news.by or not _hears_reply(state, task.assignee, key, id, news.changed_at)):
+        notices = {task.assignee: Notice.REOPENED}
+    else:
+        notices = {}
+    return {
+        account: notice
+        for account, notice in notices.items()
+        if account != news.by and may_be_assigned(state, account, key) and not state.accounts.by_id[account].is_bot
+    }
+
+
+def _hears_reply(state: ChatState, account: int, key: bytes, root: int, reply: int) -> bool:
+    return state.threads.place(account, key, root).follows(reply) and not rule.is_muted(state, account, key)
+
+
+def notice_text(state: ChatState, key: bytes, notice: Notice, by: int, words: Markdown) -> str:
+    name = as_text(state.accounts.by_id[by].name) if by in state.accounts.by_id else words.t("Somebody")
+    if key in state.directs.people:
+        texts = {
+            Notice.ASSIGNED: words.t("{name} assigned a task to you.", name=name),
+            Notice.REOPENED: words.t("Your task is open again."),
+            Notice.DONE: words.t("{name} marked a task that you waited for as done.", name=name),
+        }
+    else:
+        room = as_room(key.decode())
+        texts = {
+            Notice.ASSIGNED: words.t("{name} assigned a task in {room} to you.", name=name, room=room),
+            Notice.REOPENED: words.t("Your task in {room} is open again.", room=room),
+            Notice.DONE: words.t("{name} marked a task in {room} that you waited for as done.", name=name, room=room),
+        }
+    return f"{'✅' if notice is Notice.DONE else '📋'} {texts[notice]}"
+
+
+class TaskNotices:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._postponed = Postponed(services.faults, services.clock_s, "posting a notice about a task")
+        self._looks: deque[tuple[float, int]] = deque()
+        """The time and the applied index of each look within the last `UNDO_S`. The log's time may be wrong."""
+        self._settled_index = 0
+        """The changes up to this entry are older than `UNDO_S`."""
+
+    async def run(self) -> None:
+        """For one worker of each node."""
+        failure = ""
+        while True:
+            await asyncio.sleep(_LOOK_S)
+            try:
+                await self.serve(self._services.clock_s())
+                failure = ""
+            except (Problem, LogError) as error:
+                if (why := error.code if isinstance(error, Problem) else str(error)) != failure:
+                    log.warning("Notices about tasks wait: %s", why)
+                failure = why
+
+    async def serve(self, now_s: float) -> None:
+        """Post the notices that are due. Raises Problem, and the log's read errors."""
+        services, tasks = self._services, self._services.replica.state.tasks
+        if not (tasks.news and services.replica.replayed and services.is_ready and services.link.leads):
+            return
+        self._looks.append((now_s, services.replica.applied_index))
+        while self._looks[0][0] <= now_s - UNDO_S:
+            _, self._settled_index = self._looks.popleft()
+        for place, news in list(tasks.news.items()):
+            if (
+                news.changed_at <= self._settled_index
+                and tasks.news.get(place) == news
+                and place not in self._postponed
+            ):
+                with self._postponed.on_error(place):
+                    await self._notify(*place, news)
+
+    async def _notify(self, key: bytes, id: int, news: News) -> None:
+        services, state = self._services, self._services.replica.state
+        for account, notice in notices_of(state, key, id, news).items():
+            sender, words = await sender_account(services), Markdown(await load_catalog_for(state, account))
+            if account in state.accounts.by_id:
+                text, link = notice_text(state, key, notice, news.by, words), {"RoomName": key.decode(), "ID": id}
+                value = encode_notice(sender, text, {"Reminder": link})
+                await post_once(services, {sender.id, account}, value, f"task {news.changed_at}")
+        await commit_change(services, TaskNotified(id, news.changed_at).command(key))

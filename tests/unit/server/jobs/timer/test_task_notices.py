@@ -1,0 +1,104 @@
+"""Who is told of a task's changes, on one worker."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from pathlib import Path
+from unittest.mock import patch
+
+import pytest
+
+from raftchat.server.jobs.timer import tasks
+from raftchat.server.jobs.timer.tasks import UNDO_S, TaskNotices
+from tests.support.server.tasks import ROOM, Helpdesk, running_helpdesk
+from tests.support.server.team import NAME
+
+
+@pytest.fixture
+def desk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Helpdesk]:
+    monkeypatch.setattr(tasks, "_LOOK_S", 3600)  # Only the tests let the job look.
+    with running_helpdesk(tmp_path) as desk:
+        desk.worker.call(desk.worker.raft.know_keys)
+        yield desk
+
+
+def wait(desk: Helpdesk, seconds: float = UNDO_S) -> None:
+    """Let a new leader look twice, with this much time in between."""
+    job = TaskNotices(desk.worker.server._services)
+    for now_s in (0, seconds):
+        asyncio.run_coroutine_threadsafe(job.serve(now_s), desk.worker._loop).result(30)
+
+
+def told(desk: Helpdesk) -> dict[str, list[str]]:
+    """By name, the notices in each inbox that has any, oldest first."""
+    inboxes = {name: desk.ask("GET", "/me/inbox", getattr(desk, name)).json() for name in ("zoe", "yan", "bob")}
+    texts = {
+        name: [item["Post"]["Message"] for item in reversed(items) if item["Post"]["User"] == "raft-chat"]
+        for name, items in inboxes.items()
+    }
+    return {name: found for name, found in texts.items() if found}
+
+
+def test_the_assignee_is_told_once_and_the_asker_when_it_is_done(desk: Helpdesk) -> None:
+    id = desk.question()
+    desk.task(desk.bob, id, Assignee="yan")
+    wait(desk, UNDO_S / 2)
+    assert told(desk) == {}
+    wait(desk)
+    wait(desk)
+    assert told(desk) == {"yan": ["📋 bob assigned a task in #support to you."]}
+    (item,) = desk.ask("GET", "/me/inbox?unread=true", desk.yan).json()
+    assert (item["Reason"], item["Post"]["Reminder"]) == ("direct", {"RoomName": ROOM, "ID": id})
+
+    desk.task(desk.yan, id, State="done")
+    wait(desk)
+    assert told(desk)["zoe"] == ["✅ yan marked a task in #support that you waited for as done."]
+    assert (len(told(desk)["yan"]), "bob" in told(desk), desk.state.tasks.news) == (1, False, {})
+
+
+def test_a_notice_is_not_repeated_by_a_leader_that_does_not_know_of_it(desk: Helpdesk) -> None:
+    desk.task(desk.bob, desk.question(), Assignee="yan")
+    with patch.object(tasks, "commit_change"):
+        wait(desk)
+    assert desk.state.tasks.news
+    wait(desk)
+    assert len(told(desk)["yan"]) == 1
+
+
+def test_nobody_is_told_of_their_own_change_or_of_one_that_was_undone(desk: Helpdesk) -> None:
+    taken, undone = desk.question(), desk.question()
+    desk.task(desk.yan, taken, Assignee="yan")
+    wait(desk)
+    desk.task(desk.zoe, taken, State="done", Assignee="bob", Replaces="yan")
+    desk.task(desk.zoe, taken, State="open", Assignee="yan", Replaces="bob")
+    desk.task(desk.zoe, undone, Assignee="bob")
+    desk.ask("DELETE", f"/rooms/{ROOM}/messages/{undone}/task", desk.zoe)
+    wait(desk)
+    desk.reply(desk.zoe, undone, room=ROOM)
+    assert (told(desk), desk.inbox(desk.bob)) == ({}, [])
+
+
+def test_a_reply_that_reopens_a_task_reaches_its_assignee_once(desk: Helpdesk) -> None:
+    followed, left = desk.question(), desk.question()
+    for id in (followed, left):
+        desk.task(desk.yan, id, Assignee="yan", State="done")
+    desk.thread(desk.yan, left, ROOM, Following=False)
+    wait(desk)
+    replies = [desk.reply(desk.zoe, id, room=ROOM) for id in (followed, left)]
+    wait(desk)
+    assert told(desk)["yan"] == ["📋 Your task in #support is open again."]
+    assert [item[:2] for item in desk.inbox(desk.yan)][1:] == [(replies[0], "reply")]
+
+
+def test_an_assignee_follows_the_thread(desk: Helpdesk) -> None:
+    desk.task(desk.bob, id := desk.question(), Assignee="yan")
+    wait(desk)
+    assert (desk.reply(desk.zoe, id, room=ROOM), "reply", False) in desk.inbox(desk.yan)
+
+
+def test_an_asker_who_has_lost_the_room_is_not_told(desk: Helpdesk) -> None:
+    desk.task(desk.zoe, desk.write(desk.yan, "mine", NAME), NAME, State="done")
+    desk.take_out("yan")
+    wait(desk)
+    assert told(desk) == {}
