@@ -231,6 +231,7 @@ def composer(walker: Walker, team: Team) -> None:
         walker.type("#message", typed, f".completion [role=option]:has-text('{typed}')")
     walker.type("#message", WORD)
     walker.peek("#later")
+    walker.peek("#post-menu")
     walker.click("#format", ".toolbar")
     walker.click(".toolbar [aria-pressed]", ".preview")
     walker.peek(".toolbar > :last-child")

@@ -9,6 +9,7 @@ import { World } from "./fakes.mjs";
 const message = { room: "a b", id: 7 };
 const CALLS = [
   ["post", [{ room: "r", user: "u", text: "t" }], 'POST /rooms/r {"Message":"t","User":"u"}'],
+  ["post", [{ room: "r", text: "t", urgent: true, confirm: true }], 'POST /rooms/r {"Message":"t","Urgent":true,"Confirm":true}'],
   ["delete", [message], "DELETE /rooms/a%20b/messages/7"],
   ["unreact", [{ ...message, emoji: "👍" }], "DELETE /rooms/a%20b/messages/7/reactions/%F0%9F%91%8D"],
   ["unpin", [message], "DELETE /rooms/a%20b/pins/7"],

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { UnsentFiles } from "../../web/files/unsent.js";
-import { readDraft } from "../../web/state/drafts.js";
+import { readDraft, readOptions } from "../../web/state/drafts.js";
+import { eraseOthers } from "../../web/state/erasing.js";
 import { StoredDraft } from "../../web/state/stored-draft.js";
 import { fakeStorage } from "./fakes.mjs";
 
@@ -79,4 +80,20 @@ test("a tab waits for the bytes of a file that another has just attached, but no
   setTimeout(() => bytes.set(id, new Blob(["plan"])), 10);
   assert.equal(await outcome(id), "done");
   assert.equal(await outcome("1-1-2"), "failed");
+});
+
+test("a draft has the same options in both tabs, until one removes them", () => {
+  const [first, second] = twoTabs();
+  first.write({ text: "down", options: ["urgent"] });
+  assert.deepEqual(second.shown.options, ["urgent"]);
+  second.write({ options: [] });
+  assert.deepEqual([first.shown.options, first.shown.text], [[], "down"]);
+});
+
+test("a draft's options are erased when another account logs in, and not for its own", () => {
+  twoTabs()[0].write({ options: ["urgent"] });
+  eraseOthers(7, true);
+  assert.deepEqual(readOptions(7, "general"), ["urgent"]);
+  eraseOthers(8, false);
+  assert.deepEqual(readOptions(7, "general"), []);
 });
