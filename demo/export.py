@@ -48,6 +48,8 @@ def _message(room: Room, post: Post, now: datetime) -> Line:
     reactions = dict(post.reactions)
     if post.user not in team.PEOPLE:
         line["Hook"] = {}
+    if post.task:
+        line["Task"] = {"State": post.task.state, "Assignee": post.task.assignee, "By": post.user}
     if post.file:
         line["Files"] = [{"Path": f"files/{post.file[0]}", "Alt": post.file[1]}]
     if post.votes:

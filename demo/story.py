@@ -27,6 +27,11 @@ class Today(NamedTuple):
     minutes_ago: int
 
 
+class Task(NamedTuple):
+    assignee: str | None = None
+    state: str = "open"
+
+
 @dataclass(frozen=True)
 class Post:
     when: Earlier | Today
@@ -41,6 +46,7 @@ class Post:
     file: tuple[str, str] | None = None
     """A name in the folder `files`, and the description of a picture."""
     pinned: bool = False
+    task: Task | None = None
 
 
 @dataclass(frozen=True)

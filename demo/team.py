@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from demo.story import Earlier, Person, Post, Room, Today
+from demo.story import Earlier, Person, Post, Room, Task, Today
 
 NAME = "Lumen (demo)"
 YOU = "ben"
@@ -22,7 +22,7 @@ PEOPLE = {
 GROUPS = {"oncall": ["dmitri", "hiro"], "backend": ["ben", "elif"]}
 
 TOUR = """Welcome, @ben! **Everybody here is made up,** so nobody will answer, and you can break nothing.
-- Mentions and replies wait in your **Inbox**.
+- Mentions and replies wait in your **Inbox**, and a review under **Tasks**.
 - #engineering has a thread, code and an alert, and #design has a picture.
 - Vote in the poll above, or search for `export`.
 - You are the administrator: the team's settings are behind the ⚙ beside your name."""
@@ -87,7 +87,12 @@ GENERAL = [
 ]
 
 ENGINEERING = [
-    Post(Earlier(5, "14:02"), "priya", "Large customers say that the list of invoices is slow. Who can take a look?"),
+    Post(
+        Earlier(5, "14:02"),
+        "priya",
+        "Large customers say that the list of invoices is slow. Who can take a look?",
+        task=Task("elif", "done"),
+    ),
     Post(Earlier(5, "14:06"), "elif", "I will. It is a good way to learn the schema.", {"🙏": "priya"}),
     Post(
         Earlier(4, "10:41"),
@@ -113,6 +118,7 @@ ENGINEERING = [
             Post(Today(41), "dmitri", "Then not yet. The queue drops jobs above a megabyte."),
             Post(Today(36), "mei", "We could split it by customer. The new dialog allows that.", {"💡": "elif"}),
         ],
+        task=Task("dmitri"),
     ),
     Post(
         Today(33),
@@ -120,7 +126,7 @@ ENGINEERING = [
         card("🔴", "Firing: DiskFull", "db1 is 93% full", severity="critical", region="eu-1"),
     ),
     Post(Today(18), "elif", PATCH, {"👍": "hiro dmitri mei", "🎉": "priya"}),
-    Post(Today(6), "priya", "@ben can you review Elif's patch? I would like it in 2.4."),
+    Post(Today(6), "priya", "@ben can you review Elif's patch? I would like it in 2.4.", task=Task("ben")),
 ]
 
 DESIGN = [
@@ -167,7 +173,12 @@ PLANNING = [
 ]
 
 WITH_CARLA = [
-    Post(Earlier(1, "10:02"), "carla", "A customer asks for last year's invoices as one file. Can we do that?"),
+    Post(
+        Earlier(1, "10:02"),
+        "carla",
+        "A customer asks for last year's invoices as one file. Can we do that?",
+        task=Task("ben", "done"),
+    ),
     Post(Earlier(1, "10:20"), "ben", "Done. It is in their downloads."),
     Post(Earlier(1, "10:45"), "carla", "Thanks, they are happy!", {"❤️": "ben"}),
 ]
