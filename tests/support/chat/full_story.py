@@ -225,6 +225,7 @@ class FullStory(Story):
         options = [reply, {"Mentions": [self._name(self.other)]}, {"Files": [file]}, hook] * (level >= 2)
         options += [reply | {"ThreadOnly": bool(message)}, {"Guest": True}] * (level >= 3)
         options += [{"LinkPreview": self._link_preview()}] * (level >= 5)
+        options += [{"Hook": {"ID": 0, "Mail": {"From": "", "Automatic": pick((True, False))}}}] * (level >= 7)
         options += [{"Bot": True}, {"ByAssistant": True}] * (level >= 6)
         return {name: value for each in options if self.random.random() < 0.25 for name, value in each.items()}
 

@@ -40,6 +40,7 @@ from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.chat.schedule.commands import Add, Content, Fail
 from raftchat.chat.state import ChatState
+from raftchat.chat.tasks.commands import SetTask
 from raftchat.chat.team import member_rights
 from raftchat.chat.team.commands import set_closed
 from raftchat.config import Config
@@ -198,6 +199,9 @@ class RandomTeam(Team):
             self.attempt(BeginThread(root, [*filter(None, accounts_in(state, root, posts[root])[:1])]).command(room))
             self.attempt(mark_thread(room, root, self._somebody(), random.random() < 0.7, None))
             self.attempt(random.choice((react(room, parent, id, "👍"), pin(room, parent, id), save(room, parent, id))))
+            if self.state.level >= 7 and root % 2:
+                author = accounts_in(state, root, posts[root])[0] or 0
+                self.attempt(SetTask(root, id, author, "done" if root % 3 else "open", assignee=id).command(room))
             if random.random() < 0.3:
                 self.attempt(delete_message(room, root, id))
         if random.random() < 0.15:

@@ -99,6 +99,8 @@ class _Visitor:
         yield from (right("can restore", room["Name"]) for room in self._get("/team/trash"))
         for item in self._get("/me/scheduled"):
             yield right("has a failed message for" if "Error" in item else "will post to", item["RoomName"])
+        for query in ("", "by=me", "state=done", "by=me&state=done"):
+            yield from (right("lists a task of", row["RoomName"], query) for row in self._get(f"/me/tasks?{query}"))
         if push := self._get("/team/push"):
             yield right("finds pushes", "pushes", (push["On"], *push.get("Allowed", ())))
         yield right("may invite", "people", bool(self._get("/me/rights", "Invites")))
@@ -124,6 +126,8 @@ class _Visitor:
             reactions = frozenset(user for each in message.get("Reactions", ()) for user in each["Users"])
             shown = text, message["User"], reactions, *map(message.get, ("ThreadOnly", "Pinned", "Gone", "Replies"))
             yield right("reads in", room, shown)
+            if task := message.get("Task"):
+                yield right("sees a task in", room, (text, *task.items()))
             if "Thread" in message:
                 threads.setdefault(message["Thread"], text)
             if message["User"] == self._who:

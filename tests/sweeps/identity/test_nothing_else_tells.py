@@ -84,7 +84,7 @@ def bustle(company, round):
         id = must("POST", f"/rooms/{room}", zoe, body)["ID"]
         must("POST", f"/rooms/{room}", zoe, {"Message": "secretreply @eve", "ReplyTo": id})
         must("PATCH", f"/rooms/{room}/messages/{id}", zoe, {"Message": "hello secretedit @eve"})
-        for path in (f"messages/{id}/reactions/👍", f"pins/{id}"):
+        for path in (f"messages/{id}/reactions/👍", f"pins/{id}", f"messages/{id}/task"):
             must("PUT", f"/rooms/{room}/{path}", zoe)
         must("PUT", f"/rooms/{room}/topic", zoe, {"Topic": f"secrettopic{round}"})
         must("POST", f"/rooms/{room}/typing", zoe)

@@ -24,6 +24,7 @@ from raftchat.chat.messages.saved import save
 from raftchat.chat.part import TablePart
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.state import ChatState
+from raftchat.chat.tasks.commands import SetTask
 from raftchat.cli.verify import oldest_message
 from raftchat.config import Config
 from raftchat.console.exits import CORRUPT, NodeFailed
@@ -235,11 +236,14 @@ def test_each_part_is_refilled_from_its_remaining_rows(tmp_path: Path) -> None:
         node.say(Command(KIND_POST, b"a", encode_post("ann", "m", {"ReplyTo": 40, "Thread": 40, "Files": [file]})))
         node.say(set_marks([Mark(ann, session, "a", joined=True, notify="all", read_id=40)]))
         node.say(save(b"a", 40, ann))
+        node.say(feature_level.raise_level(7))
+        node.say(SetTask(40, ann, assignee=ann).command(b"a"))
 
     state = Node(tmp_path / "node", end).final_state
     before = state.encode()
     derived = [Space.CONVERSATION_BY_STAMP, Space.USES_OF_FILE, Space.THREADS_OF_ACCOUNT, Space.HEARS_ALL]
     derived += [Space.CHANGE_BY_ENTRY, Space.SAVED_IN_ROOM]
+    derived += [Space.TASKS_IN_ROOM, Space.TASKS_OF_ACCOUNT, Space.TASKS_ASSIGNED_IN_ROOM]
     for space in derived:
         assert Keyspace(state.table, space).count(), space
         Keyspace(state.table, space).cut()

@@ -123,6 +123,7 @@ SETTINGS = {
     "Message.Guest,KeepUnread,Scheduled,Reminder,Streaming,Assistant,ByAssistant": both(LACKS),
     "React.emoji,on,replaces": both(Brought("messages/0/Reactions")),
     "Pin.on": both(Brought("messages/0/Pinned")),
+    "SetTask.state,assignee,author,replaces ImportTask.state,assignee,author,maker RemoveTask": both(LACKS),
     "Save.on": (LACKS, Brought("messages/0/SavedBy", ["zoe"])),
     "BeginThread.accounts MarkThread.following": both(Brought("messages/0/FollowedBy")),
     # The team
@@ -149,7 +150,7 @@ NO_SETTINGS = """
     LinkByCode Unlink Bar BeginTotp ConfirmTotp RemoveTotp AddPasskey RemovePasskey SetRecoveryCodes SetLoginCode
     ConfirmGrant ImportSuspension Lapse
     RemoveFactors ProveTotp ProveCode ProvePasskey GiveConsent IssueTokens EndReplayed SetKey AddDevice RemoveDevice
-    SetPassword NoteProgress WarnDevices Change Cancel Stop Plan Fail
+    SetPassword NoteProgress WarnDevices Change Cancel Stop Plan Fail TaskNotified
     Message.PreviewRequested EndPreviewRequest SetMail.salt SetMail.secret ExpireRecords
     SetBuiltInCalls.key SetBuiltInCalls.secret AddParticipants CloseLine
     Mark.room Mark.invited_by Mark.posting Mark.added_by React.open_at

@@ -24,6 +24,7 @@ from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.schedule.commands import Add, Content
+from raftchat.chat.tasks.commands import SetTask
 from raftchat.datadir.file_store import FileStore
 from raftchat.import_export.personal import export_own_data
 from raftchat.personal_data import archive
@@ -115,6 +116,7 @@ def test_archive_has_reactions_votes_and_reminders_without_the_messages_that_the
     for id, account in ((plain, ada), (asked, ada), (asked, team.ids["bob"])):
         team.do(react(b"a", id, account, OPTION_EMOJI[1]))
     team.do(save(b"a", plain, ada))
+    team.do(SetTask(plain, team.ids["bob"], assignee=ada).command(b"a"))
     team.do(Add(ada, FAR_MS, Content("later")).command(b"a"))
     team.do(Add(team.ids["bob"], FAR_MS, Content(OTHERS)).command(b"a"))
     sender = team.do(CreateSender("raft-chat", guards("raft-chat")).command())
@@ -125,6 +127,7 @@ def test_archive_has_reactions_votes_and_reminders_without_the_messages_that_the
     found = own(team)
     assert found.rows("reactions", "ID", "Vote") == [(plain, None), (asked, 2)]
     assert found.rows("saved", "RoomName", "ID") == [("a", plain)]
+    assert found.rows("tasks", "ID", "Role", "State") == [(plain, "assignee", "open")]
     assert found.rows("scheduled", "Message") == [("later",)]
     assert found.rows("reminders", "Message") == [("⏰ **Reminder**\nwater the plants",)]
     assert OTHERS not in found.everything

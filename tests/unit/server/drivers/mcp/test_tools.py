@@ -59,6 +59,18 @@ def test_a_thread_is_read_and_answered_by_the_id_of_its_deleted_first_message(of
     assert office.found(office.bob, "read_thread", RoomName="hall", ID=root) == ["Gladly", "Me too"]
 
 
+def test_an_assistant_makes_takes_and_lists_tasks(office: Office) -> None:
+    id = office.call(office.zoe, "post", RoomName="hall", Message="Printer?")["ID"]
+    task = {"State": "open", "Assignee": "yan", "By": "yan"}
+    assert office.call(office.yan, "set_task", RoomName="hall", ID=id, Assignee="yan") == task
+    assert (
+        office.found(office.yan, "tasks", "Task") == office.found(office.zoe, "tasks", "Task", Waiting=True) == [task]
+    )
+    office.call(office.yan, "set_task", RoomName="hall", ID=id, State="done", Assignee="")
+    assert office.found(office.bob, "tasks", "Task", RoomName="hall", State="done") == [{"State": "done", "By": "yan"}]
+    assert office.found(office.bob, "tasks", RoomName="hall") == []
+
+
 def test_messages_of_guests_and_hooks_are_marked(office: Office) -> None:
     office.post("", "trust me", "hall")
     hook = office.ask("POST", "/rooms/hall/hooks", office.root, {}).json()["URL"]

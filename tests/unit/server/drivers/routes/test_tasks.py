@@ -11,11 +11,13 @@ import pytest
 from websockets.sync.client import ClientConnection
 
 from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
 from raftchat.chat.tasks.commands import SetTask
+from raftchat.chat.team.commands import set_closed
 from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.tasks import ROOM, Helpdesk, running_helpdesk
@@ -122,6 +124,26 @@ def test_tasks_of_a_room_are_hidden_from_those_who_cannot_read_it(desk: Helpdesk
     assert desk.marks(NAME)[desk.message] == OPEN | {"By": "zoe"}, "it is free for the others"
     assert desk.ask("DELETE", f"/rooms/{NAME}/messages/{id}/task", desk.yan).status_code == 204
     assert id in desk.marks(NAME)
+
+
+def test_an_administrator_who_is_not_in_a_private_room_gets_no_count_of_its_tasks(desk: Helpdesk) -> None:
+    desk.task(desk.zoe, desk.message, NAME)
+    desk.commit(accounts.set_role(desk.account("bob"), accounts.Role.ADMIN, ADMIN))
+    rooms = {room["Name"]: room for room in desk.ask("GET", "/rooms?all=true&details=true", desk.bob).json()}
+    assert (desk.open_count(NAME), "OpenTasks" in rooms[NAME]) == (1, False)
+
+
+def test_an_external_person_has_tasks_only_in_their_rooms_and_names_only_people_they_see(desk: Helpdesk) -> None:
+    lost, bob, key = desk.question(), desk.account("bob"), ROOM.encode()
+    desk.task(desk.bob, lost, Assignee="bob")
+    desk.commit(set_closed(ADMIN, closed=True), accounts.set_role(bob, accounts.Role.EXTERNAL, ADMIN))
+    assert (desk.marks(), desk.in_room(token=desk.bob)) == ({lost: OPEN}, [])
+
+    desk.commit(AddToRoom(bob, *ADMIN).command(key))
+    problem(desk.task(desk.bob, id := desk.question(), Assignee="yan"), 404, "account_not_found", retryable=False)
+    assert desk.task(desk.bob, id, Assignee="bob").is_success
+    desk.commit(RemoveFromRoom(bob, *ADMIN).command(key))
+    assert (desk.marks()[id], desk.lists(desk.bob)) == (OPEN, ([], []))
 
 
 def test_archived_and_trashed_rooms_leave_the_lists_until_they_return(desk: Helpdesk) -> None:
