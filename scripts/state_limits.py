@@ -69,6 +69,18 @@ REFUSING = {
     "mail.quotas.RESETS_MAX": "mails about one account's forgotten password in a day",
     "mail.quotas.MEMBER_INVITES_MAX": "invites that one member mails in a day",
     "mail.quotas.OF_MEMBERS_MAX": "invites and confirmations that all members together mail in a day",
+    "urgent.limits.PEOPLE_MAX": "people whom one urgent message rings",
+    "urgent.limits.PER_HOUR_MAX": "urgent messages an hour of an account with its hooks, or an administrator's hook",
+    "urgent.limits.REACH_MAX": (
+        "people whom one account with its hooks rings in 12 hours, and as many in one room; administrators' hooks do"
+        " not count"
+    ),
+    "urgent.limits.SPELLS_MAX": (
+        "half hours in which one person is rung in 12 hours of quiet times, and as many outside them; further urgent"
+        " messages arrive as usual ones"
+    ),
+    "urgent.limits.OWN_SPELLS_MAX": "such half hours that one person begins, or all programs together",
+    "urgent.alerts.ALERTS_MAX": "critical alerts of one request to a hook that can ring",
     "addresses.ALLOWED_MAX": "addresses that outgoing hooks may call",
 }
 NEWEST = {
@@ -84,6 +96,7 @@ NEWEST = {
     ),
     "accounts.assistants.NETWORKS_MAX": "listed networks of one assistant; a further one displaces the oldest",
     "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
+    "urgent.messages.KEPT_MAX": "urgent messages of which the writer sees who has seen them",
     "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",
     "cluster.domain_names.USES_MAX": "hooks, programs and browsers that are listed as users of former domains",
     "bots.bot_places.UNACKNOWLEDGED_MAX": "events that one bot has not acknowledged",

@@ -106,6 +106,9 @@ export type Feeds = {
   threads: {
     MyThread: MyThreadFrame;
   };
+  urgent: {
+    UrgentRing: UrgentRingFrame;
+  };
   writing: {
     Writing: WritingFrame;
   };
@@ -199,6 +202,7 @@ export type Answers = {
     "rooms/{}/members": RoomMember[];
     "rooms/{}/members/{}": RoomMember;
     "rooms/{}/messages/{}": Message;
+    "rooms/{}/messages/{}/urgent": UrgentAddressee[];
     "rooms/{}/people": RoomPeople;
     "rooms/{}/pins": Message[];
     "rooms/{}/reminders": RoomReminder[];
@@ -237,6 +241,7 @@ export type Answers = {
     "team/trash": TrashedRoom[];
     "users": AccountWithSessions[];
     "users/{}": AccountWithSessions;
+    "users/{}/availability": Availability;
     "users/{}/grants": Grant[];
     "users/{}/hooks": AccountHook[];
     "users/{}/sessions": ListedSession[];
@@ -362,6 +367,7 @@ export type Answers = {
     "me/writing": WritingChoices;
     "retention": Retention | DryRun;
     "rooms/{}": RoomPrivacy;
+    "rooms/{}/hooks/{}/urgent": null;
     "rooms/{}/members/{}": RoomMember;
     "rooms/{}/messages/{}/reactions/{}": null;
     "rooms/{}/messages/{}/task": Task;
@@ -505,6 +511,11 @@ export type AssistantThread = {
 export type AuditLimit = {
   MaxDays: number | null;
   Paused: boolean;
+};
+
+export type Availability = {
+  Paused: boolean;
+  NotRung?: "limit" | "no_device" | "refuses";
 };
 
 export type Bot = {
@@ -1019,6 +1030,7 @@ export type Hook = {
   Secret?: string;
   Target?: string;
   Word?: string;
+  UrgentFor?: string;
   Deliveries?: Delivery[];
   WaitsFor?: number;
   Requests?: HookRequests[];
@@ -1415,6 +1427,7 @@ export type Message = {
   ThreadOnly?: boolean;
   KeepUnread?: boolean;
   Mentions?: string[];
+  Urgent?: boolean;
   Hook?: {
     ID: number;
     Icon?: string;
@@ -1672,6 +1685,7 @@ export type OwnSettings = {
   Sound?: "chime" | "none" | "system";
   Language?: string;
   BrowserLanguage?: string;
+  UrgentFrom?: "everybody" | "nobody" | "people";
 };
 
 export type OwnSettingsFrame = {
@@ -2322,6 +2336,20 @@ export type UnsentInvite = {
   Code: string;
   Detail: string;
   Values?: Record<string, unknown>;
+};
+
+export type UrgentAddressee = {
+  User: string;
+  State: "limit" | "no_device" | "refuses" | "ringing" | "seen" | "unseen";
+};
+
+export type UrgentRing = {
+  RoomName: string;
+  Post: Message;
+};
+
+export type UrgentRingFrame = {
+  UrgentRing: UrgentRing;
 };
 
 export type UsedCommand = {

@@ -102,6 +102,22 @@ export class PlainCalls {
   auditLimit(): Promise<api.Answers["GET"]["team/audit-limit"]>;
 
   /**
+   * Whether a person's notifications are paused. `GET /users/{user}/availability`
+   *
+   * For every account that sees this person. It does not tell when the pause ends.
+   */
+  availability(user: string): Promise<api.Answers["GET"]["users/{}/availability"]>;
+  /**
+   * Whether a person's notifications are paused. `GET /users/{user}/availability`
+   *
+   * For every account that sees this person. It does not tell when the pause ends.
+   */
+  availability(options: {
+    /** The account's name, in any case. */
+    user: string;
+  }): Promise<api.Answers["GET"]["users/{}/availability"]>;
+
+  /**
    * Mail a link that confirms an address as yours. `POST /me/mail/address`
    *
    * It needs a login. The link lasts a day. Until it is used, your present address stays.
@@ -569,6 +585,11 @@ export class PlainCalls {
     target?: string;
     /** Outgoing: send only messages that begin with it, in any case. */
     word?: string;
+    /**
+     * Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose `severity` is
+     * `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
+     */
+    urgentFor?: string;
   }): Promise<api.Answers["POST"]["rooms/{}/hooks"]>;
   /**
    * Create an incoming or outgoing hook. `POST /rooms/{room}/hooks`
@@ -588,6 +609,11 @@ export class PlainCalls {
     target?: string;
     /** Outgoing: send only messages that begin with it, in any case. */
     word?: string;
+    /**
+     * Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose `severity` is
+     * `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
+     */
+    urgentFor?: string;
   }): Promise<api.Answers["POST"]["rooms/{}/hooks"]>;
 
   /**
@@ -2090,6 +2116,33 @@ export class PlainCalls {
   }): Promise<api.Answers["PUT"]["hooks/outgoing"]>;
 
   /**
+   * Choose the group that an incoming hook's critical alerts ring. `PUT /rooms/{room}/hooks/{id}/urgent`
+   *
+   * For its creator, the room's owners and administrators.
+   */
+  setHookUrgency(room: string, id: number, options: {
+    /**
+     * Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose `severity` is
+     * `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
+     */
+    urgentFor: string;
+  }): Promise<api.Answers["PUT"]["rooms/{}/hooks/{}/urgent"]>;
+  /**
+   * Choose the group that an incoming hook's critical alerts ring. `PUT /rooms/{room}/hooks/{id}/urgent`
+   *
+   * For its creator, the room's owners and administrators.
+   */
+  setHookUrgency(options: {
+    room: string;
+    id: number;
+    /**
+     * Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose `severity` is
+     * `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
+     */
+    urgentFor: string;
+  }): Promise<api.Answers["PUT"]["rooms/{}/hooks/{}/urgent"]>;
+
+  /**
    * Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
    *
    * For administrators. It sets one field of `PUT /team/settings`, and answers with the team's profile.
@@ -2282,6 +2335,11 @@ export class PlainCalls {
     language?: string;
     /** The language of pushes and notices without `Language`. The web client sets it to the browser's. */
     browserLanguage?: string;
+    /**
+     * Whose urgent messages ring through quiet times and muted rooms. `people`: not those of hooks, bots, assistants
+     * and API tokens. A refused one arrives as a usual message, and its writer is told. At first `everybody`.
+     */
+    urgentFrom?: "everybody" | "nobody" | "people";
   }): Promise<api.Answers["PUT"]["me/settings"]>;
 
   /**
@@ -2681,6 +2739,29 @@ export class PlainCalls {
     /** The message's ID. */
     id: number;
   }): Promise<api.Answers["DELETE"]["me/saved/{}/{}"]>;
+
+  /**
+   * Who has seen an urgent message. `GET /rooms/{room}/messages/{id}/urgent`
+   *
+   * For its writer. A hook's message: for all who read the room, except external people. The list is empty if the
+   * message is not urgent, is from before an import or a restore, or is not among the newest 1,000.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  urgentAddressees(room: string, id: number): Promise<api.Answers["GET"]["rooms/{}/messages/{}/urgent"]>;
+  /**
+   * Who has seen an urgent message. `GET /rooms/{room}/messages/{id}/urgent`
+   *
+   * For its writer. A hook's message: for all who read the room, except external people. The list is empty if the
+   * message is not urgent, is from before an import or a restore, or is not among the newest 1,000.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  urgentAddressees(options: {
+    room: string;
+    /** The message's ID. */
+    id: number;
+  }): Promise<api.Answers["GET"]["rooms/{}/messages/{}/urgent"]>;
 
   /**
    * Use a bot's form, home or ephemeral message. `POST /me/offers`

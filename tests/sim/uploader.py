@@ -28,6 +28,7 @@ from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.completeness import Completeness
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.majority import Majority
+from tests.support.chat.urgent_commands import about_urgent, principal_of_urgent
 from tests.support.reference_log.log import pack
 
 from .checkers import Violation
@@ -185,6 +186,9 @@ class Uploader(Fault):
             self._submit(node, random.choice([*self._links.values()])[1])
         elif chance < 0.5 and node.maintenance.state.level >= 6:
             self._late_preview(node)
+        elif chance < 0.58 and node.maintenance.state.level >= 7:
+            command = random.choice(about_urgent(random, state := node.maintenance.state, b"links"))
+            self._submit(node, command, principal_of_urgent(random, state) if command.kind == KIND_POST else b"")
         elif chance > 0.97 and node.maintenance.state.level >= 5:
             on, allowed = random.choice((None, True, False)), random.choice((None, [], [LINK["URL"]]))
             self._submit(node, SetLinkPreviews(LOCAL_ADMIN, random.randbytes(32).hex(), on, allowed).command())

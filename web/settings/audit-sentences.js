@@ -123,6 +123,7 @@ const WORDINGS = {
 
   "create hook": ({ actor, of }) => tx("{actor} asked to create a webhook in the room {room}.", { actor, room: of }),
   "remove hook": ({ actor, last, start }) => tx("{actor} asked to remove webhook {number} from the room {room}.", { actor, number: last, room: start }),
+  "change hook": ({ actor, last, start }) => tx("{actor} asked to change whom webhook {number} of the room {room} rings.", { actor, number: last, room: start }),
   "retry hook": ({ actor, last, start }) => tx("{actor} asked to retry webhook {number} of the room {room}.", { actor, number: last, room: start }),
   "take over hook": ({ actor, last, start }) => tx("{actor} asked to take over webhook {number} of the room {room}.", { actor, number: last, room: start }),
   "turn outgoing hooks on": ({ actor }) => tx("{actor} asked to turn outgoing webhooks on.", { actor }),

@@ -72,6 +72,12 @@ def session_of(state: ChatState, entry: Entry) -> Session | None:
     return state.accounts.sessions_by_id.get(id) if kind == Kind.SESSION else None
 
 
+def hook_of(entry: Entry) -> int:
+    """Return the ID of the incoming hook by whose right the entry was written, or 0."""
+    id, kind = divmod(in_meta(entry.meta), 1 << _KIND_BITS)
+    return id if kind == Kind.HOOK else 0
+
+
 def refusal(state: ChatState, entry: Entry) -> str | None:
     """Return why the principal of the next entry may not write it, as an error code, or None."""
     if not (principal := in_meta(entry.meta)) or are_rightful(state, (principal,), entry.key, entry.time_ms):

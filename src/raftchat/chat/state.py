@@ -100,6 +100,8 @@ from raftchat.chat.team.member_rights import MemberRights
 from raftchat.chat.team.openness import Openness
 from raftchat.chat.team.settings import SettingsOfTeam
 from raftchat.chat.team.team import Team
+from raftchat.chat.urgent.alerts import RungAlerts
+from raftchat.chat.urgent.messages import UrgentMessages
 from raftchat.chat.vacuum import Vacuum
 from raftchat.table.layers import Run
 from raftchat.table.table import Table
@@ -191,6 +193,8 @@ class ChatState:
     openness: Openness
     due_notices: DueNotices
     tasks: Tasks
+    urgent: UrgentMessages
+    rung_alerts: RungAlerts
     migrations: Migrations
 
     def __init__(self) -> None:

@@ -64,7 +64,8 @@ def _direction(hook: dict[str, Any]) -> str:
         return f"{hook.get('Word') or 'all'} to {hook['Target']}"
     rows = hook.get("Requests", [])
     counts = {result: sum(row["Count"] for row in rows if row["Result"] == result) for result in ("refused", "skipped")}
-    return ", ".join(["incoming", *(f"{count} {result}" for result, count in counts.items() if count)])
+    urgent = [f"urgent for @{hook['UrgentFor']}"] if "UrgentFor" in hook else []
+    return ", ".join(["incoming", *urgent, *(f"{count} {result}" for result, count in counts.items() if count)])
 
 
 def _is_terminal() -> bool:
@@ -86,12 +87,16 @@ def _echo_row(columns: str, last: object, *, may_wrap: bool) -> None:
 @click.option("--label", default="", help="The hook's purpose, and the author of its posts unless they name one.")
 @click.option("--to", metavar="URL", help="Create an outgoing hook, which sends the room's messages there.")
 @click.option("--word", default="", help="With --to: send only messages that begin with this word.")
-def create(url: str, room: str, label: str, to: str | None, word: str) -> None:
+@click.option("--urgent-for", metavar="GROUP", help="Let its critical alerts ring this group through quiet times.")
+def create(url: str, room: str, label: str, to: str | None, word: str, urgent_for: str | None) -> None:
     """Create a hook, and print its URL or its signing secret."""
     if word and to is None:
         raise click.UsageError("--word needs --to")
+    if urgent_for and to is not None:
+        raise click.UsageError("--urgent-for is for incoming hooks, so not with --to")
     once = "URL" if to is None else "Secret"
     body = {"Label": label} | ({} if to is None else {"Target": to, "Word": word})
+    body |= {"UrgentFor": urgent_for} if urgent_for else {}
     with api.exit_on_error():
         lookalikes.refuse_lookalike(url, room)
         made = api.require_object(url, api.send(url, _path(room), "POST", body), "ID", once)
@@ -161,6 +166,21 @@ def retry(url: str, room: str, number: int) -> None:
     with api.exit_on_error():
         api.send(url, f"{_path(room)}/{number}/retry", "POST")
     output.echo(f"Hook {number} tries again.")
+
+
+@hook.command(epilog=example("raft-chat hook urgent ops 4711 oncall", "raft-chat hook urgent ops 4711 --off"))
+@api.url_option
+@room_argument
+@id_argument
+@click.argument("group", required=False)
+@click.option("--off", is_flag=True, help="Ring nobody.")
+def urgent(url: str, room: str, number: int, group: str | None, off: bool) -> None:
+    """Let a hook's critical alerts ring GROUP."""
+    if bool(group) == off:
+        raise click.UsageError("give either GROUP or --off")
+    with api.exit_on_error():
+        api.send(url, f"{_path(room)}/{number}/urgent", "PUT", {"UrgentFor": group or ""})
+    output.echo(f"The critical alerts of hook {number} are urgent for {group or 'nobody'}.")
 
 
 @hook.command(epilog=example("raft-chat hook remove ops 4711"))

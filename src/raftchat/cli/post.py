@@ -34,6 +34,11 @@ EPILOG = (
 _TEXT_MAX_BYTES = Config().message_size_max_bytes
 _INPUT_MAX_BYTES = 4 * _TEXT_MAX_BYTES + 16
 """No encoding needs more for a text that fits. The node checks the exact size."""
+_NOT_RUNG = {
+    "refuses": "they refuse urgent messages from you",
+    "limit": "they were rung too often",
+    "no_device": "they have no device that could ring",
+}
 
 
 @click.command(epilog=EPILOG)
@@ -47,6 +52,7 @@ _INPUT_MAX_BYTES = 4 * _TEXT_MAX_BYTES + 16
     help="Attach this file. May be repeated.",
 )
 @click.option("--reply-to", type=Number(1), metavar="ID", help="Answer this message, in its thread.")
+@click.option("--urgent", is_flag=True, help="Ring those whom it mentions, or @NAME, through their quiet times.")
 @click.option("--confirm", is_flag=True, help="Ask the people in ROOM to confirm it. It then cannot be edited.")
 @click.option("--user", metavar="NAME", help="A guest's name.  [default: the token's account, else your login name]")
 @click.option(
@@ -62,6 +68,7 @@ def post(
     text: tuple[str, ...],
     paths: tuple[str, ...],
     reply_to: int | None,
+    urgent: bool,
     confirm: bool,
     user: str | None,
     key: str | None,
@@ -99,7 +106,9 @@ def post(
         user = _login_name() if user is None and api.token() is None else user
         files = [_upload(chat, path) for path in paths]
         try:
-            posted = chat.post(room, message, user=user, key=key, reply_to=reply_to, files=files, confirm=confirm)
+            posted = chat.post(
+                room, message, user=user, key=key, reply_to=reply_to, files=files, confirm=confirm, urgent=urgent
+            )
         except (Unknown, KeyboardInterrupt) as error:
             why = error.why.rstrip(".") if isinstance(error, Unknown) else "interrupted"
             remedy = f"To post it at most once, repeat the command with --key {shlex.quote(key)}"
@@ -108,6 +117,8 @@ def post(
         output.echo(f"Created the room {lookalikes.as_shown(room)}, which is public.", err=True)
     elif is_namesake:
         output.echo(f"This is no direct message: it went to the room that is named {room}.", err=True)
+    for name, why in posted.not_rung.items():
+        output.echo(f"{name} is not rung: {_NOT_RUNG.get(why, why)}.", err=True)
     if as_json:
         at = posted.posted_at.isoformat(timespec="milliseconds").replace("+00:00", "Z")
         click.echo(terminal.as_json({"ID": posted.id, "PostedAt": at, "Key": key, "Replayed": posted.before}))

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import parse_qsl, quote
 
 from raftchat.client.connection import read_params, warn_of_dropped_fields
 from raftchat.client.errors import Refused
@@ -35,6 +35,8 @@ class Posted:
     """An earlier request with this key had already posted the message. A repeated post still equals the first."""
     dropped_preview: bool = field(default=False, compare=False)
     """Whether this request posted the message without its `link_preview`, as it does with a stale token."""
+    not_rung: Mapping[str, str] = field(default_factory=dict, compare=False)
+    """Those whom this request's urgent message will not ring, each with `refuses`, `limit` or `no_device`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +75,7 @@ class MessageCalls(PlainCalls):
         link_preview: str | None = None,
         create: bool = True,
         confirm: bool = False,
+        urgent: bool = False,
     ) -> Posted:
         """Post once, however many attempts it takes. A guest gives a name as `user`.
 
@@ -83,6 +86,7 @@ class MessageCalls(PlainCalls):
         With `keep_unread=False`, such a reply marks its whole thread as read for your account.
         `link_preview`: a token from `fetch_link_preview`. If it is stale, the message goes without a preview.
         Or a link of the text: then the message gets its preview a moment later.
+        With `urgent`, it rings those whom it is for through their quiet times: see `not_rung` and `urgent_addressees`.
         With `confirm`, the people in the room are asked to confirm it: see `missing`. It then cannot be edited.
         After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.
         """
@@ -98,6 +102,7 @@ class MessageCalls(PlainCalls):
             "Layout": list(layout) or None,
             "LinkPreview": link_preview,
             "Confirm": confirm or None,
+            "Urgent": urgent or None,
         }
         body = json.dumps(only_given(given)).encode()
         headers = {"Content-Type": "application/json"}
@@ -106,7 +111,8 @@ class MessageCalls(PlainCalls):
         warn_of_dropped_fields(response.headers)
         answer = response.json()
         before, dropped_preview = "idempotent-replayed" in response.headers, "x-link-preview" in response.headers
-        return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before, dropped_preview)
+        not_rung = dict(parse_qsl(response.headers.get("x-not-rung", "")))
+        return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before, dropped_preview, not_rung)
 
     async def post_poll(
         self,

@@ -56,7 +56,7 @@ _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
-        *("Private", "LinkPreview", "Poll", "Confirm", "ByAssistant", "Bot", "BuiltInCall"),
+        *("Private", "LinkPreview", "Poll", "Confirm", "Urgent", "ByAssistant", "Bot", "BuiltInCall"),
         *bot_members.NAMES,
     )
 )
@@ -284,7 +284,7 @@ def _message(room: str, post: Fields, number: int) -> Message:
         message.reactions += [(text(reaction["Emoji"]), text(user)) for user in reaction["Users"]]
     message.files = [_file(one) for one in post.get("Files") or ()]
     message.poll, message.built_in_call = post.get("Poll"), post.get("BuiltInCall")
-    message.confirm = post.get("Confirm") is True
+    message.confirm, message.urgent = post.get("Confirm") is True, post.get("Urgent") is True
     message.link_preview = post.get("LinkPreview")
     message.of_bot = _picked(post, bot_members.NAMES)
     message.others = {name: value for name, value in post.items() if name not in _READ_HERE}

@@ -216,6 +216,8 @@ class Message:
     bot: bool = False
     """A bot's account wrote it."""
     by_assistant: bool = False
+    urgent: bool = False
+    """It keeps that mark, and rings nobody."""
     call: str = ""
     built_in_call: Any = None
     """The member `BuiltInCall` as it is served. It is not checked yet."""

@@ -82,6 +82,7 @@ from raftchat.server.jobs.timer.answers import AnswerDuties
 from raftchat.server.jobs.timer.tasks import TaskNotices
 from raftchat.server.jobs.timer.timer import Timer
 from raftchat.server.jobs.trash_expiry import TrashExpiry
+from raftchat.server.jobs.urgent import Ringing
 
 log = logging.getLogger(__name__)
 
@@ -112,6 +113,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     AnswerDuties: "ending abandoned answers",
     LatePreviews: "adding previews of links",
     CallLines: "writing the lines of calls",
+    Ringing: "ringing for urgent messages",
     Ordering: "ordering certificates",
     HttpPort: "serving port 80",
     TurnWatch: "ending turns to restart",
@@ -129,6 +131,7 @@ _WRITING_UNASKED = (
     AnswerDuties,
     LatePreviews,
     CallLines,
+    Ringing,
     Ordering,
     TurnWatch,
     Closing,

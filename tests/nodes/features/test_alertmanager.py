@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import json
 from datetime import UTC, datetime
 from pathlib import Path
 
-import httpx2
 import pytest
 
 from bench.peers import debian
+from tests.support.nodes.alertmanager import PROGRAM, alertmanager
 from tests.support.nodes.own_machine import own_cluster
 from tests.support.nodes.people import asked
-from tests.support.nodes.third_party import running
 from tests.support.waiting import wait_for
 
-PROGRAM, ADDRESS = "prometheus-alertmanager", "127.0.0.1:9093"
 ALERT = {
     "labels": {"alertname": "DiskFull", "instance": "db1:9100"},
     "annotations": {"summary": "Only 2 % are left, @all"},
@@ -25,8 +22,8 @@ ALERT = {
 
 @pytest.mark.deep
 def test_an_alert_is_posted_when_it_fires_and_when_it_is_resolved(tmp_path: Path) -> None:
-    unpacked = debian.unpack(PROGRAM) / "usr"
-    with own_cluster(1) as cluster, httpx2.Client(base_url=f"http://{ADDRESS}", timeout=30) as alertmanager:
+    unpacked = debian.unpack(PROGRAM)
+    with own_cluster(1) as cluster:
         node = cluster.start()[1]
 
         def hook(room: str) -> str:
@@ -35,24 +32,11 @@ def test_an_alert_is_posted_when_it_fires_and_when_it_is_resolved(tmp_path: Path
             )
 
         def notified(count: int, **times: str) -> None:
-            alertmanager.post("/api/v2/alerts", json=[ALERT | times]).raise_for_status()
+            monitor.post("/api/v2/alerts", json=[ALERT | times]).raise_for_status()
             wait_for("the posts", lambda: len(node.texts("own")) == len(node.texts("discord")) == count, 60, 0.1)
 
         receiver = {"webhook_configs": [{"url": hook("own")}], "discord_configs": [{"webhook_url": hook("discord")}]}
-        route = {"receiver": "chat", "group_wait": "0s", "group_interval": "1s"}
-        (tmp_path / "alertmanager.yml").write_text(
-            json.dumps({"route": route, "receivers": [{"name": "chat"} | receiver]})
-        )
-        # Debian's build reads its templates from /usr/share. Only the program sees this mount.
-        command = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', f"{unpacked}/share"]
-        command += [
-            f"{unpacked}/bin/{PROGRAM}",
-            "--config.file=alertmanager.yml",
-            "--storage.path=data",
-            "--cluster.listen-address=",
-        ]
-        command += [f"--web.listen-address={ADDRESS}", "--web.external-url=http://alerts.example"]
-        with running(command, tmp_path, lambda: alertmanager.get("/-/ready")):
+        with alertmanager(unpacked, tmp_path, receiver) as monitor:
             notified(1)
             notified(2, endsAt=datetime.now(UTC).isoformat())
         rest = f"\n> Only 2 % are left, `@all` · [Source]({ALERT['generatorURL']})\n> **instance:** db1:9100"

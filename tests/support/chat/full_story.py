@@ -70,6 +70,7 @@ from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 from tests.support.chat.settings import random_change
 from tests.support.chat.task_commands import about_tasks
+from tests.support.chat.urgent_commands import about_urgent, principal_of_urgent
 
 SHAPES = values._shapes()
 OPERATIONS = {(kind, act) for kind in COMMANDS for act in (kind in SHAPES and values._acts(SHAPES[kind])) or [None]}
@@ -124,6 +125,8 @@ class FullStory(Story):
         random, state = Random(self.log.last_index), self.state
         if state.level < 6:
             return b""
+        if b'"Urgent":true' in command.value and command.kind == KIND_POST:
+            return principal_of_urgent(random, state)
         if b'"PreviewRequested":' in command.value:
             return principals.encode(principals.Kind.SESSION, random.choice([*state.accounts.sessions_by_id] or [1]))
         if command.kind < KIND_POST or random.random() > (0.5 if command.kind == KIND_POST else 0.03):
@@ -157,6 +160,7 @@ class FullStory(Story):
         groups += [self._sections] * (level >= 5)
         groups += [lambda: about_suspensions(random, self.state, self.account, self.by)] * 2 * (level >= 7)
         groups += [self._tasks] * 2 * (level >= 7)
+        groups += [lambda: about_urgent(random, self.state, self.key)] * 3 * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)
         groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
         groups += [lambda: about_bucket(random, self.state)] * 2 * (level >= 6)

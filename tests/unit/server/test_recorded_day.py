@@ -29,6 +29,7 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.team.built_in_calls import SetBuiltInCalls
 from raftchat.chat.team.emoji import SetEmoji
+from raftchat.chat.urgent.messages import Ring
 from raftchat.config import Config
 from raftchat.ipc.frames import encode_signal
 from raftchat.server import server
@@ -40,6 +41,7 @@ from raftchat.server.drivers.openapi import document
 from raftchat.server.drivers.websocket.call_frames import SIGNAL_MAX_BYTES
 from raftchat.server.drivers.websocket.frames import FROM_NODE
 from raftchat.server.jobs.call_lines import CallLines
+from raftchat.server.jobs.urgent import Ringing
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.worker import Worker, running
 
@@ -210,6 +212,10 @@ def live(day: Day) -> None:
     day.open("commands", "robot", "room=lab&commands=true")
     day.ask("ada", "PATCH /team/bots/robot", Commands=["/go"])
     day.ask("ada", "POST /rooms/lab/commands", Command="/go", Text=TEXT)
+    day.open("on-call", "bob", "room=lab&urgent=true")
+    with patch.object(Ringing, "look"):  # The leader would order the ring in its own time.
+        day.ask("ada", "POST /rooms/lab", Message="@bob wake up", Urgent=True)
+        day.commit(Ring([(bob, True)]).command())
     take_part_in_a_call(day)
 
 

@@ -143,8 +143,8 @@ def is_quiet(state: ChatState, account: int, time_ms: int) -> bool:
 def should_ring(
     state: ChatState, keywords: Keywords, account: Account, key: bytes, message_id: int, fields: Fields, time_ms: int
 ) -> Reason | None:
-    """Why a notification of this message is right at that time; None if it is not."""
+    """Why a notification of this message is right at that time; None if it is not. Urgent rings are apart from it."""
     reason = reason_for(state, keywords, account, key, message_id, fields)
     if reason is None or is_read(state, account.id, key, message_id, fields) or is_quiet(state, account.id, time_ms):
         return None
-    return reason
+    return None if state.urgent.rings_instead(state, account.id, message_id, time_ms) else reason

@@ -32,6 +32,17 @@ class CreateHook(HookAct, tag="create"):
     secret: str
     url: str
     word: str
+    urgent_for: str = ""
+    """From level 7 on."""
+
+
+class SetUrgentGroup(HookAct, tag="urgent"):
+    """From level 7 on."""
+
+    in_room = True
+    id: int
+    group: str
+    """Empty: none."""
 
 
 class RemoveHook(HookAct, tag="remove"):
@@ -92,10 +103,18 @@ def audited_values(url: str) -> Values:
 
 
 def create_hook(
-    key: bytes, by: int, label: str, secret: str, url: str = "", word: str = "", *, address: str = ""
+    key: bytes,
+    by: int,
+    label: str,
+    secret: str,
+    url: str = "",
+    word: str = "",
+    urgent_for: str = "",
+    *,
+    address: str = "",
 ) -> Command:
     """The positional arguments are the fields of `Hook`."""
-    return CreateHook(by, label, secret, url, word, address=address).command(key)
+    return CreateHook(by, label, secret, url, word, urgent_for, address=address).command(key)
 
 
 def remove_hook(key: bytes, hook: int, *, address: str = "") -> Command:

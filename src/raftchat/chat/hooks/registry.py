@@ -40,6 +40,7 @@ from raftchat.chat.hooks.commands import (
     HookAct,
     RemoveHook,
     RetryHook,
+    SetUrgentGroup,
     SwitchOutgoing,
     TakeHook,
     audited_values,
@@ -74,7 +75,7 @@ class Hook:
     secret: str
     """Incoming: the SHA-256 of the secret in its URL. Outgoing: the signing key itself, which every leader needs."""
     url: str
-    """Of the receiver. Empty for an incoming hook, which uses only `stopped` of the fields below."""
+    """Of the receiver. Empty for an incoming hook, which uses only `stopped` and `urgent_for` of those below."""
     word: str
     """Only messages that begin with it are sent. Empty: all."""
     cursor: int
@@ -85,6 +86,8 @@ class Hook:
     """The leader gave up on the receiver. Incoming: it was restored, and hooks were not turned on since."""
     deliveries: list[Delivery] = field(default_factory=list)
     """Oldest first."""
+    urgent_for: str = ""
+    """The name of the group for which an incoming hook's critical alerts are urgent. It may be gone."""
 
     def audited(self, state: ChatState) -> Values:
         """Return what tells this hook from others in the audit log, which must not keep its label."""
@@ -152,15 +155,17 @@ class Hooks(Part):
         match given:
             case CreateHook():
                 return record._replace(values=audited_values(given.url))
-            case RemoveHook() | RetryHook() if given.id in self.by_id and self.by_id[given.id].by == by.id:
-                what = "remove hook" if isinstance(given, RemoveHook) else "retry hook"
+            case RemoveHook() | RetryHook() | SetUrgentGroup() if (
+                given.id in self.by_id and self.by_id[given.id].by == by.id
+            ):
+                what = "change hook" if isinstance(given, SetUrgentGroup) else f"{given.act} hook"
                 return record._replace(what=what, of=f"{room} {given.id}", values=self.by_id[given.id].audited(state))
         return None
 
     def _act(self, state: ChatState, entry: Entry, given: HookAct) -> str | None:
         accounts = state.accounts
         match given:
-            case RemoveHook() | RetryHook():
+            case RemoveHook() | RetryHook() | SetUrgentGroup():
                 return self._change(entry, given)
             case CreateHook() if given.by in accounts.by_id or accounts.may_administer(given.by):
                 return self._create(entry, given, state.access)
@@ -202,9 +207,9 @@ class Hooks(Part):
             >= self.limit(OWN_HOOKS_MAX, old=old_limits.OWN_HOOKS_MAX)
         ):
             return "too_many_hooks"
-        self._add(
-            Hook(index, key.decode(), by, entry.time_ms, given.label, given.secret, url, given.word, index, index)
-        )
+        hook = Hook(index, key.decode(), by, entry.time_ms, given.label, given.secret, url, given.word, index, index)
+        hook.urgent_for = given.urgent_for
+        self._add(hook)
         return None
 
     def _take(self, key: bytes, given: TakeHook, access: Access) -> str | None:
@@ -218,12 +223,14 @@ class Hooks(Part):
         hook.by = by
         return None
 
-    def _change(self, entry: Entry, given: RemoveHook | RetryHook) -> str | None:
+    def _change(self, entry: Entry, given: RemoveHook | RetryHook | SetUrgentGroup) -> str | None:
         hook = self.by_id.get(given.id)
         if hook is None or hook.key != entry.key:
             return "hook_not_found"
         if isinstance(given, RemoveHook):
             self._drop(hook)
+        elif isinstance(given, SetUrgentGroup):
+            hook.urgent_for = given.group
         elif hook.url:
             hook.stopped, hook.started_at = False, entry.index
         return None
@@ -287,13 +294,15 @@ class Hooks(Part):
             del self._by_room[hook.key]
 
     def to_json(self) -> dict[str, Any]:
-        names = [each.name for each in fields(Hook) if each.name != "deliveries"]
+        names = [each.name for each in fields(Hook) if each.name not in ("deliveries", "urgent_for")]
         rows = (
             ([getattr(hook, name) for name in names], [list(row) for row in hook.deliveries])
             for hook in self.by_id.values()
         )
         legacy = {"LastLegacyID": self.last_legacy_id} if self.last_legacy_id else {}
-        return {"Allowed": self.allowed, "Epoch": self.epoch, "Hooks": rows} | legacy
+        groups = [(hook.id, hook.urgent_for) for hook in self.by_id.values() if hook.urgent_for]
+        urgent = {"UrgentFor": groups} if groups else {}
+        return {"Allowed": self.allowed, "Epoch": self.epoch, "Hooks": rows} | legacy | urgent
 
     def load(self, value: Any, state: ChatState) -> None:
         self.allowed, self.epoch = convert([value["Allowed"], value["Epoch"]], tuple[list[str], int | None])
@@ -304,3 +313,5 @@ class Hooks(Part):
                 raise ValueError("not a chat state: a duplicate hook, or one of an unknown account")
             hook.deliveries = convert(deliveries, list[Delivery])
             self._add(hook)
+        for id, group in convert(value.get("UrgentFor", []), list[tuple[int, str]]):
+            self.by_id[id].urgent_for = group

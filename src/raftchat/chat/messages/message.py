@@ -32,6 +32,7 @@ MEMBERS: dict[str, type] = {
     "BuiltInCall": dict,
     "Poll": dict,
     "Confirm": bool,
+    "Urgent": bool,
     "Layout": list,
     "Fallback": bool,
     "Source": str,
@@ -46,7 +47,7 @@ MEMBERS: dict[str, type] = {
 that it does not know, so a new one needs a feature level. Imported posts and amendments store `EditedAt`."""
 _FROM_STATE = (
     *("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "LinkPreview", "PreviewRequested"),
-    *("ByAssistant", "Bot", "Guest", "NewBots"),
+    *("ByAssistant", "Bot", "Guest", "NewBots", "Urgent"),
 )
 """These may resolve differently when a client repeats its request."""
 

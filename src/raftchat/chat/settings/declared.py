@@ -111,3 +111,11 @@ class PersonSettings(Settings, frozen=True):
             check=checked_language,
         ),
     ] = ""
+    urgent_from: Annotated[
+        Literal["everybody", "people", "nobody"],
+        Setting(
+            "Whose urgent messages ring through quiet times and muted rooms. `people`: not those of hooks, bots,"
+            " assistants and API tokens. A refused one arrives as a usual message, and its writer is told.",
+            level=7,
+        ),
+    ] = "everybody"

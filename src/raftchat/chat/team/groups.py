@@ -83,6 +83,10 @@ class Groups(Part):
         """The names of each group's accounts."""
         return {group.name: sorted(state.accounts.by_id[id].name for id in group.accounts) for group in self.all()}
 
+    def named(self, name: str) -> Group | None:
+        """The group with exactly this name. Unlike `resolve`, it does not depend on a node's version of Unicode."""
+        return next((group for group in self._by_guard.values() if group.name == name), None)
+
     def resolve(self, typed: str) -> Group | None:
         """Like `Accounts.resolve`."""
         try:

@@ -18,6 +18,7 @@ __all__ = [
     "Account",
     "ActiveThread",
     "AssistantSettings",
+    "Availability",
     "Bot",
     "BotStatus",
     "CallCredentials",
@@ -66,6 +67,7 @@ __all__ = [
     "TotpSecret",
     "UnreadRoom",
     "UnsentInvite",
+    "UrgentAddressee",
     "UserHook",
 ]
 
@@ -130,6 +132,19 @@ class AssistantSettings:
     def from_json(cls, value: Mapping[str, Any]) -> AssistantSettings:
         get: Any = value.get
         return cls(get("OAuth", False), get("URL", ""), get("Connected", 0))
+
+
+@dataclass(frozen=True, slots=True)
+class Availability:
+    paused: bool = False
+    """The person has paused notifications, or is in a quiet time."""
+    not_rung: str | None = None
+    """Why your urgent message would not ring them, as `State` of `UrgentAddressee`. Not for external people."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Availability:
+        get: Any = value.get
+        return cls(get("Paused", False), get("NotRung"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -423,6 +438,10 @@ class Hook:
     """Outgoing: the key of the signatures."""
     target: str | None = None
     """Outgoing: the receiver's URL. Others than the creator get only its origin."""
+    urgent_for: str | None = None
+    """Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose `severity` is
+    `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
+    """
     deliveries: tuple[Delivery, ...] = ()
     """Outgoing: the last deliveries, newest first."""
     waits_for: int | None = None
@@ -445,6 +464,7 @@ class Hook:
             get("URL"),
             get("Secret"),
             get("Target"),
+            get("UrgentFor"),
             () if get("Deliveries") is None else tuple([Delivery.from_json(each) for each in value["Deliveries"]]),
             get("WaitsFor"),
             () if get("Requests") is None else tuple([HookRequests.from_json(each) for each in value["Requests"]]),
@@ -709,6 +729,8 @@ class Message(MessageMethods):
     code, links, quotes and paths. `@channel` and `@everyone` are `all`. The first 100 `@` count. A group adds its
     people, up to 48 KiB of names.
     """
+    urgent: bool = False
+    """It was sent as urgent. An edit keeps this, and rings nobody."""
     hook: Mapping[str, Any] | None = field(default=None, hash=False)
     """An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."""
     scheduled: int | None = None
@@ -772,6 +794,7 @@ class Message(MessageMethods):
             get("ThreadOnly", False),
             get("KeepUnread", False),
             () if get("Mentions") is None else tuple(value["Mentions"]),
+            get("Urgent", False),
             get("Hook"),
             get("Scheduled"),
             get("Reminder"),
@@ -818,6 +841,8 @@ class Message(MessageMethods):
             value["KeepUnread"] = self.keep_unread
         if self.mentions:
             value["Mentions"] = list(self.mentions)
+        if self.urgent:
+            value["Urgent"] = self.urgent
         if self.hook:
             value["Hook"] = self.hook
         if self.scheduled:
@@ -1404,6 +1429,10 @@ class Settings:
     """
     browser_language: str = ''
     """The language of pushes and notices without `Language`. The web client sets it to the browser's."""
+    urgent_from: str | None = None
+    """Whose urgent messages ring through quiet times and muted rooms. `people`: not those of hooks, bots, assistants
+    and API tokens. A refused one arrives as a usual message, and its writer is told. At first `everybody`.
+    """
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Settings:
@@ -1420,6 +1449,7 @@ class Settings:
             get("Sound", 'system'),
             get("Language", ''),
             get("BrowserLanguage", ''),
+            get("UrgentFrom"),
         )
 
 
@@ -1569,6 +1599,21 @@ class UnsentInvite:
     def from_json(cls, value: Mapping[str, Any]) -> UnsentInvite:
         get: Any = value.get
         return cls(get("Mail", ""), get("Code", ""), get("Detail", ""), get("Values"))
+
+
+@dataclass(frozen=True, slots=True)
+class UrgentAddressee:
+    user: str = ""
+    state: str = ""
+    """`seen`: has read it; `ringing`: is being rung; `unseen`: has not read it, and is rung no longer; `refuses`:
+    refuses urgent messages from this writer; `limit`: was rung too often; `no_device`: has neither a device that
+    gets pushes nor an open page.
+    """
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> UrgentAddressee:
+        get: Any = value.get
+        return cls(get("User", ""), get("State", ""))
 
 
 @dataclass(frozen=True, slots=True)

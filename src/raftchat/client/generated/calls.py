@@ -19,6 +19,7 @@ from raftchat.client.events import MyRoom
 from raftchat.client.generated.answers import (
     Account,
     AssistantSettings,
+    Availability,
     Bot,
     BotStatus,
     CallCredentials,
@@ -51,6 +52,7 @@ from raftchat.client.generated.answers import (
     TeamProfile,
     TeamSettings,
     TotpSecret,
+    UrgentAddressee,
     UserHook,
 )
 
@@ -116,6 +118,16 @@ class PlainCalls(AddressCalls):
         _answer = await self._call("GET", "/team/audit-limit")
         _result: int | None = _answer["MaxDays"]
         return _result
+
+    async def availability(self, user: str) -> Availability:
+        """Whether a person's notifications are paused. `GET /users/{user}/availability`
+
+        For every account that sees this person. It does not tell when the pause ends.
+
+        - `user`: The account's name, in any case.
+        """
+        _answer = await self._call("GET", f"/users/{_segment(user)}/availability")
+        return Availability.from_json(_answer)
 
     async def begin_mail_address(self, email: str, *, password: str | None = None) -> MyMail:
         """Mail a link that confirms an address as yours. `POST /me/mail/address`
@@ -302,6 +314,7 @@ class PlainCalls(AddressCalls):
         *,
         target: str | None = None,
         word: str | None = None,
+        urgent_for: str | None = None,
     ) -> Hook:
         """Create an incoming or outgoing hook. `POST /rooms/{room}/hooks`
 
@@ -315,11 +328,13 @@ class PlainCalls(AddressCalls):
         - `label`: At most 255 bytes of UTF-8, without control or invisible characters.
         - `target`: The receiver's URL. Missing: an incoming hook.
         - `word`: Outgoing: send only messages that begin with it, in any case.
+        - `urgent_for`: Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose
+        `severity` is `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
         """
         _answer = await self._call(
             "POST",
             f"/rooms/{_segment(room)}/hooks",
-            body={"Label": label, "Target": target, "Word": word},
+            body={"Label": label, "Target": target, "Word": word, "UrgentFor": urgent_for},
             idempotent=False,
         )
         return Hook.from_json(_answer)
@@ -1243,6 +1258,16 @@ class PlainCalls(AddressCalls):
         )
         return HookPolicy.from_json(_answer)
 
+    async def set_hook_urgency(self, room: str, hook_id: int, *, urgent_for: str) -> None:
+        """Choose the group that an incoming hook's critical alerts ring. `PUT /rooms/{room}/hooks/{id}/urgent`
+
+        For its creator, the room's owners and administrators.
+
+        - `urgent_for`: Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose
+        `severity` is `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
+        """
+        await self._call("PUT", f"/rooms/{_segment(room)}/hooks/{int(hook_id)}/urgent", body={"UrgentFor": urgent_for})
+
     async def set_keep_on_devices(self, keep: bool) -> TeamProfile:
         """Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
 
@@ -1471,6 +1496,7 @@ class PlainCalls(AddressCalls):
         sound: Literal["chime", "none", "system"] | None = None,
         language: str | None = None,
         browser_language: str | None = None,
+        urgent_from: Literal["everybody", "nobody", "people"] | None = None,
     ) -> Settings:
         """Change the account's settings. `PUT /me/settings`
 
@@ -1493,6 +1519,9 @@ class PlainCalls(AddressCalls):
         lists those with a translation. Empty, or any other: the browser's. Bots always get English.
         - `browser_language`: The language of pushes and notices without `Language`. The web client sets it to the
         browser's.
+        - `urgent_from`: Whose urgent messages ring through quiet times and muted rooms. `people`: not those of
+        hooks, bots, assistants and API tokens. A refused one arrives as a usual message, and its writer is told.
+        At first `everybody`.
         """
         _answer = await self._call(
             "PUT",
@@ -1509,6 +1538,7 @@ class PlainCalls(AddressCalls):
                 "Sound": sound,
                 "Language": language,
                 "BrowserLanguage": browser_language,
+                "UrgentFrom": urgent_from,
             },
         )
         return Settings.from_json(_answer)
@@ -1822,6 +1852,20 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         await self._call("DELETE", f"/me/saved/{_segment(room)}/{int(message_id)}")
+
+    async def urgent_addressees(self, room: str, message_id: int) -> tuple[UrgentAddressee, ...]:
+        """Who has seen an urgent message. `GET /rooms/{room}/messages/{id}/urgent`
+
+        For its writer. A hook's message: for all who read the room, except external people. The list is empty if
+        the message is not urgent, is from before an import or a restore, or is not among the newest 1,000.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        room = await self.resolve_room(room)
+        _answer = await self._call("GET", f"/rooms/{_segment(room)}/messages/{int(message_id)}/urgent")
+        return tuple([UrgentAddressee.from_json(each) for each in _answer])
 
     async def use_shortcut(
         self,

@@ -14,6 +14,7 @@ from raftchat.client.events import MyRoom
 from raftchat.client.generated.answers import (
     Account,
     AssistantSettings,
+    Availability,
     Bot,
     BotStatus,
     CallCredentials,
@@ -46,6 +47,7 @@ from raftchat.client.generated.answers import (
     TeamProfile,
     TeamSettings,
     TotpSecret,
+    UrgentAddressee,
     UserHook,
 )
 
@@ -112,6 +114,15 @@ class SyncPlainCalls:
         For administrators.
         """
         return self._loop.run(lambda: self._client.audit_limit())
+
+    def availability(self, user: str) -> Availability:
+        """Whether a person's notifications are paused. `GET /users/{user}/availability`
+
+        For every account that sees this person. It does not tell when the pause ends.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.availability(user=user))
 
     def begin_mail_address(self, email: str, *, password: str | None = None) -> MyMail:
         """Mail a link that confirms an address as yours. `POST /me/mail/address`
@@ -265,7 +276,15 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.confirm_totp(code=code, keep_recovery_codes=keep_recovery_codes))
 
-    def create_hook(self, room: str, label: str = '', *, target: str | None = None, word: str | None = None) -> Hook:
+    def create_hook(
+        self,
+        room: str,
+        label: str = '',
+        *,
+        target: str | None = None,
+        word: str | None = None,
+        urgent_for: str | None = None,
+    ) -> Hook:
         """Create an incoming or outgoing hook. `POST /rooms/{room}/hooks`
 
         For accounts that may write in the room, but not with an API token. A hook ends with its room, its
@@ -278,8 +297,16 @@ class SyncPlainCalls:
         - `label`: At most 255 bytes of UTF-8, without control or invisible characters.
         - `target`: The receiver's URL. Missing: an incoming hook.
         - `word`: Outgoing: send only messages that begin with it, in any case.
+        - `urgent_for`: Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose
+        `severity` is `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
         """
-        return self._loop.run(lambda: self._client.create_hook(room=room, label=label, target=target, word=word))
+        return self._loop.run(lambda: self._client.create_hook(
+            room=room,
+            label=label,
+            target=target,
+            word=word,
+            urgent_for=urgent_for,
+        ))
 
     def create_join_token(self, *, replace: int | None = None) -> Mapping[str, Any]:
         """A token with which a server joins. `POST /raft/join-tokens`
@@ -1116,6 +1143,16 @@ class SyncPlainCalls:
             deny=deny,
         ))
 
+    def set_hook_urgency(self, room: str, hook_id: int, *, urgent_for: str) -> None:
+        """Choose the group that an incoming hook's critical alerts ring. `PUT /rooms/{room}/hooks/{id}/urgent`
+
+        For its creator, the room's owners and administrators.
+
+        - `urgent_for`: Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose
+        `severity` is `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
+        """
+        return self._loop.run(lambda: self._client.set_hook_urgency(room=room, hook_id=hook_id, urgent_for=urgent_for))
+
     def set_keep_on_devices(self, keep: bool) -> TeamProfile:
         """Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
 
@@ -1328,6 +1365,7 @@ class SyncPlainCalls:
         sound: Literal["chime", "none", "system"] | None = None,
         language: str | None = None,
         browser_language: str | None = None,
+        urgent_from: Literal["everybody", "nobody", "people"] | None = None,
     ) -> Settings:
         """Change the account's settings. `PUT /me/settings`
 
@@ -1350,6 +1388,9 @@ class SyncPlainCalls:
         lists those with a translation. Empty, or any other: the browser's. Bots always get English.
         - `browser_language`: The language of pushes and notices without `Language`. The web client sets it to the
         browser's.
+        - `urgent_from`: Whose urgent messages ring through quiet times and muted rooms. `people`: not those of
+        hooks, bots, assistants and API tokens. A refused one arrives as a usual message, and its writer is told.
+        At first `everybody`.
         """
         return self._loop.run(lambda: self._client.set_settings(
             time_zone=time_zone,
@@ -1363,6 +1404,7 @@ class SyncPlainCalls:
             sound=sound,
             language=language,
             browser_language=browser_language,
+            urgent_from=urgent_from,
         ))
 
     def set_task(
@@ -1652,6 +1694,18 @@ class SyncPlainCalls:
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.unsave(room=room, message_id=message_id))
+
+    def urgent_addressees(self, room: str, message_id: int) -> tuple[UrgentAddressee, ...]:
+        """Who has seen an urgent message. `GET /rooms/{room}/messages/{id}/urgent`
+
+        For its writer. A hook's message: for all who read the room, except external people. The list is empty if
+        the message is not urgent, is from before an import or a restore, or is not among the newest 1,000.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.urgent_addressees(room=room, message_id=message_id))
 
     def use_shortcut(
         self,

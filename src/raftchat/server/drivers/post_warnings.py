@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+from urllib.parse import urlencode
+
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.messages.message import members_in
 from raftchat.server.core.actions.new_post import Layout, NewPost
 from raftchat.server.core.http.security import Headers
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.urgent import not_rung
 
 REQUIRE_THREAD = "Refuses a `ReplyTo` that is 0, empty or false. One whose message is gone is always refused."
 
@@ -18,6 +23,12 @@ def post_warnings(session: Session | None, new: NewPost, *, has_preview: bool) -
     """Return the headers that warn of a dropped preview or layout. `has_preview`: the post has one, or will get one."""
     preview_warning = [(b"x-link-preview", b"dropped")] if new.preview is not None and not has_preview else []
     return [*preview_warning, *layout_warning(session, new.layout)]
+
+
+def urgent_warning(services: Services, session: Session | None, room: bytes, new: NewPost, value: bytes) -> Headers:
+    """Return the header that names those whom an urgent post will not ring. `value`: that of its record."""
+    people = not_rung(services, session, room, members_in(value)) if new.is_urgent else {}
+    return [(b"x-not-rung", urlencode(people).encode())] if people else []
 
 
 def has_preview(value: bytes) -> bool:

@@ -26,7 +26,7 @@ from raftchat.server.core.services.services import Services
 WITHOUT_PARENT = "To post in the room instead, leave out what names the thread."
 RESTRICTING = ("ReplyTo", "ThreadOnly", "RequireThread", "KeepUnread")
 """The fields of a post that must not be lost to a typo."""
-_FIELDS = ("Message", "User", *RESTRICTING, "Files", "LinkPreview", "Layout", "Fallback", "Confirm")
+_FIELDS = ("Message", "User", *RESTRICTING, "Files", "LinkPreview", "Layout", "Fallback", "Confirm", "Urgent")
 _KNOWN = frozenset(_FIELDS)
 _PLAIN = frozenset(("Message", "User"))
 _ELSEWHERE = RESTRICTIONS | {
@@ -82,9 +82,13 @@ class NewPost(Struct, frozen=True):
         return bool(self.files) or self.preview is not None or self.layout is not None
 
     @property
+    def is_urgent(self) -> bool:
+        return bool(self.draft.members.get("Urgent"))
+
+    @property
     def has_references(self) -> bool:
         """Whether it names a message, an account or an upload, which may just have been made through another node."""
-        return self.reply is not None or self.has_attachments or may_mention(self.draft.text)
+        return self.reply is not None or self.has_attachments or may_mention(self.draft.text) or self.is_urgent
 
 
 def parse_post(services: Services, session: Session | None, room: bytes, body: object) -> NewPost:
@@ -107,7 +111,8 @@ def _parsed(services: Services, session: Session | None, room: bytes, body: obje
     text = "" if files and "Message" not in body else _string(body, "Message")
     # A served preview, which a program posts back, is an object.
     preview = named if type(named := body.get("LinkPreview")) is str else None
-    draft = Draft(text, members={"Confirm": True}) if _asks_to_confirm(services, session, body) else Draft(text)
+    options = {"Confirm": _asks_to_confirm(services, session, body), "Urgent": _is_true(body.get("Urgent"))}
+    draft = Draft(text, members={name: True for name, is_chosen in options.items() if is_chosen})
     return NewPost(draft, reply, _user(session, body), files, preview, layout_in(body))
 
 
@@ -149,9 +154,14 @@ def _parent_missing() -> Problem:
     return Problem("message_not_found", f"A reply needs a message's ID in ReplyTo, as a number. {WITHOUT_PARENT}")
 
 
+def _is_true(value: object) -> bool:
+    """Whether an option is set. Any other value is a program's own field."""
+    return value is True or value == "true"  # A form has only text.
+
+
 def _asks_to_confirm(services: Services, session: Session | None, body: dict[str, Any]) -> bool:
-    """Whether a body sets `Confirm`. Any other value is a program's own field. Raises Problem."""
-    if body.get("Confirm") is not True and body.get("Confirm") != "true":  # A form has only text.
+    """Whether a body sets `Confirm`. Raises Problem."""
+    if not _is_true(body.get("Confirm")):
         return False
     if session is None:
         raise login_required()

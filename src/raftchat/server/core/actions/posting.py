@@ -50,6 +50,7 @@ from raftchat.server.core.actions.confirmations import Confirmations, is_accepte
 from raftchat.server.core.actions.message_fields import mention_members, reply_members, with_attachments
 from raftchat.server.core.actions.new_post import WITHOUT_PARENT, NewPost
 from raftchat.server.core.actions.read_access import message_not_found
+from raftchat.server.core.actions.urgent import urgent_refusal
 from raftchat.server.core.actions.writers import Writer, failed, key_owner, principal_of, propose
 from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
@@ -61,21 +62,21 @@ Upload = AbstractAsyncContextManager[tuple[NewPost, Sequence[IncomingFile]]]
 """A context manager that receives a post and its files. On exit, it drops the files that were not stored."""
 
 
-class ParentGone(Problem):
-    """Refuses a reply, unless it repeats one that was posted while its parent was there (`first_answer`)."""
+class RefusedUnlessRepeated(Problem):
+    """Refuses a post, unless it repeats one from before its parent was gone or a limit was reached (`first_answer`)."""
 
-    def __init__(self, room: bytes, parent: int, value: bytes) -> None:
-        """`value` is the post without its thread, as idempotency keys compare it. It must never be proposed."""
-        super().__init__("message_not_found", f"{message_not_found(room, parent).detail} {WITHOUT_PARENT}")
-        self.room, self.value = room, value
+    def __init__(self, problem: Problem, room: bytes, value: bytes) -> None:
+        """`value` is the post as idempotency keys compare it. It must never be proposed."""
+        super().__init__(problem.code, problem.detail)
+        self.values, self.room, self.value = problem.values, room, value
 
 
 async def post(services: Services, writer: Writer, room: bytes, new: NewPost, key: bytes | None = None) -> Posted:
     """Post for a driver that has caught up with the leader. On return a majority has it. Raises Problem."""
     try:
         value = await prepare(services, writer, room, new)
-    except ParentGone as gone:
-        return await first_answer(services, writer.session, gone, key)
+    except RefusedUnlessRepeated as refused:
+        return await first_answer(services, writer.session, refused, key)
     return await commit(services, writer.session, room, value, key)
 
 
@@ -84,8 +85,8 @@ async def post_as_hook(services: Services, hook: int, room: bytes, new: NewPost,
     refuse_account(services.replica.state, room)
     try:
         value = _admitted_value(services, None, room, new, {})
-    except ParentGone as gone:
-        return await first_answer(services, None, gone, key, hook)
+    except RefusedUnlessRepeated as refused:
+        return await first_answer(services, None, refused, key, hook)
     return await commit(services, None, room, value, key, hook)
 
 
@@ -136,7 +137,7 @@ async def receive(services: Services, writer: Writer, room: bytes, upload: Uploa
 def check(services: Services, writer: Writer, room: bytes, new: NewPost) -> bytes:
     """Return the record's value of a post without attachments. The writer's account joins the room.
 
-    Raises Problem. A caller with an idempotency key passes `ParentGone` to `first_answer`.
+    Raises Problem. A caller with an idempotency key passes `RefusedUnlessRepeated` to `first_answer`.
     """
     require_current(services, session := writer.session)
     value = _checked_value(services, session, room, new)
@@ -168,10 +169,13 @@ def _admitted_value(services: Services, session: Session | None, room: bytes, ne
     members = {**mention_members(services, session, room, new.draft), **new.draft.members, **marks}
     if new.reply is not None:
         if not (thread := reply_members(services, session, room, new.reply)):
-            raise ParentGone(room, new.reply.parent, repeatable(_encoded(services, user, new, members)))
+            gone = Problem("message_not_found", f"{message_not_found(room, new.reply.parent).detail} {WITHOUT_PARENT}")
+            raise RefusedUnlessRepeated(gone, room, repeatable(_encoded(services, user, new, members)))
         members |= thread
     value = _encoded(services, user, new, members)
     require_name(services, user, session)
+    if members.get("Urgent") and (problem := urgent_refusal(services, session, room, members)):
+        raise RefusedUnlessRepeated(problem, room, repeatable(value))
     if room not in state.room_settings.restricted:
         return value
     # With `--auth open` anybody may use an administrator's name.
@@ -244,21 +248,21 @@ async def commit(
 
 
 async def first_answer(
-    services: Services, session: Session | None, gone: ParentGone, key: bytes | None, hook: int = 0
+    services: Services, session: Session | None, refused: RefusedUnlessRepeated, key: bytes | None, hook: int = 0
 ) -> Posted:
-    """The answer that a reply got while its parent was there. Raises `gone` if it was not posted, or Problem."""
+    """The answer that a post got before it was refused. Raises `refused` if it was not posted, or Problem."""
     if key is None:
-        raise gone
-    stored, other = forms_of(key_owner(services, session, gone.value, hook), key)
-    outcome = await services.link.find_post(meta_of(stored, gone.room, gone.value), digest_of(other))
+        raise refused
+    stored, other = forms_of(key_owner(services, session, refused.value, hook), key)
+    outcome = await services.link.find_post(meta_of(stored, refused.room, refused.value), digest_of(other))
     if outcome is None:
-        raise gone
+        raise refused
     if isinstance(outcome, Failure):
         raise failed(services, outcome, keyed=True)
     await services.wait_applied(outcome.id)
-    if not is_accepted(services.replica.state, gone.room, outcome.id):
+    if not is_accepted(services.replica.state, refused.room, outcome.id):
         # Then a retry may have posted it under the next key, as in `final_outcome`.
-        return await first_answer(services, session, gone, key_after(key, outcome.id), hook)
+        return await first_answer(services, session, refused, key_after(key, outcome.id), hook)
     return outcome
 
 

@@ -68,6 +68,8 @@ async def schedule_message(
 ) -> int:
     """Check a post as if it were posted now, and keep it. Returns its ID. Raises Problem."""
     session = logged_in(writer)
+    if new.is_urgent:
+        raise Problem("urgent_not_scheduled")
     fields = orjson.loads(b"{%b}" % await posting.prepare(services, writer, room, new))
     content = msgspec.convert(
         {name: fields[name] for name in Content.__struct_encode_fields__ if name in fields}, Content

@@ -57,7 +57,7 @@ def permit(
             return None
         new = parse_post(services, session, room, body | {"ReplyTo": parent} if parent else body)
         # C catches up before a reply, and for nothing else.
-        if new.has_attachments or (not parent and must_wait(services, writer, room, new)):
+        if new.has_attachments or new.is_urgent or (not parent and must_wait(services, writer, room, new)):
             return None
         value = check(services, writer, room, new)
     except Problem:

@@ -19,7 +19,7 @@ from raftchat.server.core.access.identity import Credential
 from raftchat.server.core.access.origins import Cors, login_is_on
 from raftchat.server.core.actions.new_post import NewPost, parse_post
 from raftchat.server.core.actions.posting import (
-    ParentGone,
+    RefusedUnlessRepeated,
     check,
     final_outcome,
     first_answer,
@@ -39,7 +39,7 @@ from raftchat.server.drivers.fast_path import permits
 from raftchat.server.drivers.fast_path._fast_posts import FastPosts, PostHead
 from raftchat.server.drivers.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
 from raftchat.server.drivers.fast_path.request_head_cache import RequestHeadCache
-from raftchat.server.drivers.post_warnings import has_preview, post_warnings
+from raftchat.server.drivers.post_warnings import has_preview, post_warnings, urgent_warning
 
 _ANSWER = b"HTTP/1.1 201 Created\r\n%b%blocation: %b\r\nx-raft-index: %d\r\ncontent-length: %d\r\n%b\r\n%b"
 _CREATED = lines(CREATED)
@@ -108,8 +108,8 @@ class PostCycle(FastCycle):
 
     def _check(self, writer: Writer, room: bytes, new: NewPost) -> None:
         room = room_meant(self._services.replica.state, writer.session, room)
-        if not new.has_attachments:
-            with suppress(ParentGone):  # Looking for an earlier attempt takes a task.
+        if not (new.has_attachments or new.is_urgent):
+            with suppress(RefusedUnlessRepeated):  # Looking for an earlier attempt takes a task.
                 self._propose(writer.session, room, check(self._services, writer, room, new))
                 return
         self._in_task(self._prepare(writer, room, new))
@@ -117,10 +117,11 @@ class PostCycle(FastCycle):
     async def _prepare(self, writer: Writer, room: bytes, new: NewPost) -> None:
         try:
             value = await prepare(self._services, writer, room, new)
-        except ParentGone as gone:
-            self._decided(await first_answer(self._services, writer.session, gone, self._key))
+        except RefusedUnlessRepeated as refused:
+            self._decided(await first_answer(self._services, writer.session, refused, self._key))
             return
-        self._warning_lines = lines(post_warnings(writer.session, new, has_preview=has_preview(value)))
+        warnings = post_warnings(writer.session, new, has_preview=has_preview(value))
+        self._warning_lines = lines(warnings + urgent_warning(self._services, writer.session, room, new, value))
         self._propose(writer.session, room, value)
 
     def _propose(self, session: Session | None, room: bytes, value: bytes) -> None:

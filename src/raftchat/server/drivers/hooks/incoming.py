@@ -50,6 +50,7 @@ from raftchat.server.drivers.hooks.formats.discord import message_object
 from raftchat.server.drivers.hooks.misdirected import refuse_misdirected
 from raftchat.server.drivers.hooks.payload import payload_of, refuse_dropped_restriction
 from raftchat.server.drivers.hooks.request_log import RequestLogs
+from raftchat.server.drivers.hooks.urgent import escalated, remember
 from raftchat.server.drivers.slack.conversion import to_message
 from raftchat.server.jobs.outgoing.hook_status import hook_status, session_for
 from raftchat.slack_text.markdown import shortened
@@ -172,7 +173,10 @@ async def _post(services: Services, request: Request) -> Response:
         content = {"User": author, "ReplyTo": parent, "Message": message.markdown}
         key = digest_of(orjson.dumps([hook.secret, delivery, content])).hex().encode()
     draft = Draft(message.markdown, message.mentions, {"Hook": _hook_member(hook, format, payload)})
-    posted = await post_as_hook(services, hook.id, hook.key, NewPost(draft, reply_to(parent), author), key)
+    escalation = escalated(services, hook, payload, draft)
+    posted = await post_as_hook(services, hook.id, hook.key, NewPost(escalation.draft, reply_to(parent), author), key)
+    await remember(services, escalation)
+    what += escalation.remark
     if "\ufffd" in message.markdown:
         what += ", with \ufffd for bytes that were not UTF-8"
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
@@ -301,6 +305,7 @@ def _schemas(config: Config) -> Json:
         "message": "Not part of Slack's format; Apprise sends it. It is shown like `text`.",
         "link_names": "Whether a typed `@channel`, `@here` or `@all` is a mention. Missing: in `text` it is.",
         "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
+        "Urgent": "Not part of Slack's format. `true`: it is a critical alert, for a hook with `UrgentFor`.",
         "icon_emoji": "Becomes `Hook.Icon`.",
         "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
         "thread_ts": "The message to reply to: its ID, or its `ts` from Slack's API. If it is gone: 404.",

@@ -44,6 +44,7 @@ _UNCHANGED = {
     "Replies": described(NUMBER, "Of a thread's first message. read_thread has them."),
     "Pinned": FLAG,
     "Task": TASK,
+    "Urgent": FLAG,
     "Confirm": described(FLAG, "It asks people to confirm it with the reaction ✅. You cannot do that for them."),
     "Guest": described(FLAG, "It was posted without a login, so User proves nothing."),
     "Bot": described(FLAG, "A bot posted it."),

@@ -13,13 +13,14 @@ from raftchat.chat.tasks.rendering import task_json
 from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
 from raftchat.server.core.actions.posting import post
 from raftchat.server.core.actions.reacting import react
-from raftchat.server.core.actions.read_access import reach_room
+from raftchat.server.core.actions.read_access import reach_room, stored_message
 from raftchat.server.core.actions.tasks import set_task
 from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.shape import Rule, Shape, given
-from raftchat.server.drivers.mcp.bounds import FLAG, NUMBER, TASK, TEXT, described
+from raftchat.server.core.views.urgent import MEANINGS, not_rung
+from raftchat.server.drivers.mcp.bounds import FLAG, NUMBER, TASK, TEXT, array, described
 from raftchat.server.drivers.mcp.room_names import room_named, room_to_post_in
 from raftchat.server.drivers.mcp.tool import Context, Id, RoomKey, Tool
 
@@ -27,6 +28,10 @@ _MESSAGE = Rule(lambda config: f"Markdown, at most {config.message_size_max_byte
 _KEEP_UNREAD = Rule(
     "With ReplyTo. false: the whole thread leaves your account's unread inbox, also mentions that you have not fetched."
     " Use that only if you were asked to."
+)
+_URGENT = Rule(
+    "true: it wakes the people of a direct room, or those whom it names with @, also at night, until they read it. Use"
+    " that only if you were asked to."
 )
 _KEY = Rule(
     lambda config: (
@@ -42,6 +47,7 @@ class _Post(Shape):
     reply_to: Annotated[Id | UnsetType, Rule("The ID of a message in this room, to reply in its thread.")] = UNSET
     thread_only: Annotated[bool, Rule("With ReplyTo. false: the reply is also shown in the room.")] = True
     keep_unread: Annotated[bool, _KEEP_UNREAD] = True
+    urgent: Annotated[bool, _URGENT] = False
     key: Annotated[Annotated[str, Meta(min_length=1, max_length=200)] | UnsetType, _KEY] = UNSET
 
 
@@ -72,9 +78,12 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
         await reach_room(services, writer, room := await room_named(context, wish.room))
         reply = Reply(wish.reply_to, wish.thread_only, wish.keep_unread)
     key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
-    draft = Draft(wish.message, members={"ByAssistant": True})
+    draft = Draft(wish.message, members={"ByAssistant": True, "Urgent": wish.urgent})
     posted = await post(services, writer, room, NewPost(draft, reply), key)
+    found = stored_message(services, room, posted.id) if wish.urgent else None
+    missed = not_rung(services, context.session, room, found.members) if found else {}
     return {
+        **({"NotRung": [f"{name} {MEANINGS[why]}" for name, why in missed.items()]} if missed else {}),
         "ID": posted.id,
         "PostedAt": posted.posted_at.decode(),
         "Repeated": bool(posted.before),
@@ -121,6 +130,7 @@ TOOLS = (
                 "Repeated": described(FLAG, "An earlier call with this Key posted it."),
             },
             RoomName=TEXT,  # Optional, because a client checks the results of 0.6.0 against this schema too.
+            NotRung=described(array(TEXT), "Those whom an urgent message will not wake, and why. Tell your user."),
         ),
         run=_post,
         writes=True,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+from collections.abc import Awaitable, Callable
 from typing import Annotated, Any
 
 from msgspec import UNSET, Meta, UnsetType
@@ -12,10 +13,12 @@ from starlette.responses import Response
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.addresses import URL_SIZE_MAX, target_of
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.commands import audited_values, create_hook, remove_hook, retry_hook
+from raftchat.chat.hooks.commands import SetUrgentGroup, audited_values, create_hook, remove_hook, retry_hook
 from raftchat.chat.hooks.registry import DELIVERIES_MAX, HOOKS_MAX, OUTGOING_MAX, OWN_HOOKS_MAX, ROOM_HOOKS_MAX, Hook
 from raftchat.chat.migrations import rules
 from raftchat.chat.text import check_label
+from raftchat.chat.urgent.alerts import SILENT_MS
+from raftchat.chat.urgent.limits import HOUR_MS, PEOPLE_MAX
 from raftchat.config import Config
 from raftchat.server.core.access.administration import administers_by_socket, administrator, room_manager
 from raftchat.server.core.access.commits import commit_account_change
@@ -29,10 +32,10 @@ from raftchat.server.core.access.rights import (
     require_visible,
 )
 from raftchat.server.core.http import api
-from raftchat.server.core.http.body import read_object
+from raftchat.server.core.http.body import read_object, read_shape
 from raftchat.server.core.http.host_and_tls import request_origin
 from raftchat.server.core.http.paths import proxy_prefix
-from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.link.pending import rfc3339
@@ -45,6 +48,9 @@ from raftchat.server.jobs.outgoing.hook_status import STATUSES, hook_status
 from raftchat.server.jobs.outgoing.hooks import SECRET_PREFIX, OutgoingHooks, awaited_answer
 from raftchat.server.jobs.outgoing.request import TIMEOUT_S
 from raftchat.server.jobs.outgoing.sender import ATTEMPTS_MAX, PAUSE_MAX_S
+
+declare("urgent_group_unknown", Kind(422, False, "The team has no group of this name."))
+declare("urgent_group_outside", Kind(422, False, "Nobody in this group can read the room."))
 
 _WORD_MAX = 64
 
@@ -59,6 +65,14 @@ _Word = Annotated[
 _STATUS = Rule(
     "; ".join(f"`{status}`: {meaning}" for status, meaning in STATUSES.items()) + ".", schema={"enum": list(STATUSES)}
 )
+_URGENT_FOR = Rule(
+    f"Incoming: a group of at most {PEOPLE_MAX} people. A firing alert of Alertmanager or Grafana whose `severity` is"
+    f" `critical` or `page` is an urgent message for them, at most once in {SILENT_MS // HOUR_MS} hours. Empty: none."
+)
+
+
+class HookUrgency(Shape):
+    urgent_for: Annotated[str, _URGENT_FOR]
 
 
 class NewHook(Shape):
@@ -68,6 +82,7 @@ class NewHook(Shape):
         Rule("The receiver's URL. Missing: an incoming hook.", schema={"maxLength": URL_SIZE_MAX}),
     ] = UNSET
     word: _Word = ""
+    urgent_for: Annotated[str, _URGENT_FOR] = ""
 
 
 class DeliveryShape(Shape):
@@ -99,6 +114,7 @@ class HookShape(Shape):
         str | UnsetType, Rule("Outgoing: the receiver's URL. Others than the creator get only its origin.")
     ] = UNSET
     word: _Word | UnsetType = UNSET
+    urgent_for: Annotated[str | UnsetType, _URGENT_FOR] = UNSET
     deliveries: (
         Annotated[
             list[DeliveryShape], Meta(max_length=DELIVERIES_MAX), Rule("Outgoing: the last deliveries, newest first.")
@@ -162,7 +178,7 @@ async def _create_hook(services: Services, request: Request) -> Response:
     if is_api_token(session):
         raise Problem("api_token", "A hook would outlast this token. Create it after a login with a password.")
     services.post_limit.check(request.scope.get("client"), session)
-    label, target, word = _new_hook_members(await read_object(request, services.config), services.config)
+    label, target, word, group = _new_hook_members(await read_object(request, services.config), services.config)
     await services.wait_current()
     require_visible(services, session, key := addressed_room_of(services, request))
     refuse_new_room(services, session, key)
@@ -172,10 +188,11 @@ async def _create_hook(services: Services, request: Request) -> Response:
             "An administrator has to allow {origin} first: `raft-chat hook outgoing --allow {origin}`.",
             origin=origin,
         )
+    group = group and await _group_to_ring(services, key, group, is_outgoing=bool(target))
     random = services.random_bytes(TOKEN_SIZE_BYTES)
     secret = SECRET_PREFIX + base64.b64encode(random).decode() if target else random.hex()
     stored = secret if target else digest_of(secret.encode()).hex()
-    command = create_hook(key, by, label, stored, target, word, address=_address(services, request))
+    command = create_hook(key, by, label, stored, target, word, group, address=_address(services, request))
     if session is None:  # Only an administrator's right lets a client without an account do this.
         manager = await room_manager(services, caller_of(request.scope), key)
         await manager.audit(services, "create hook", key.decode(), audited_values(target))
@@ -224,6 +241,46 @@ async def _retry_hook(services: Services, request: Request) -> Response:
     return no_content(services)
 
 
+@api.Route(
+    "PUT /rooms/{room}/hooks/{id}/urgent",
+    "putHookUrgency",
+    "Choose the group that an incoming hook's critical alerts ring",
+    call=api.Call("set_hook_urgency(room, hook_id: id)"),
+    answers=api.COMMITTED,
+    errors=(*_CHANGE_ERRORS, 408, 413, 415),
+    description=_MANAGERS,
+    parameters=[HOOK_ID],
+    body=api.json_body(HookUrgency),
+)
+async def _set_urgency(services: Services, request: Request) -> Response:
+    typed, group = (await read_shape(request, services.config, HookUrgency)).urgent_for, ""
+
+    async def check(hook: Hook) -> None:
+        nonlocal group
+        await services.require_level(rules.URGENT_MESSAGES.since_level)
+        group = typed and await _group_to_ring(services, hook.key, typed, is_outgoing=bool(hook.url))
+
+    hook = await _managed(services, request, "change hook", check)
+    command = SetUrgentGroup(hook.id, group, address=_address(services, request)).command(hook.key)
+    await commit_account_change(services, session_of(request.scope), command)
+    return no_content(services)
+
+
+async def _group_to_ring(services: Services, key: bytes, typed: str, *, is_outgoing: bool) -> str:
+    """Return the exact name of a group that a hook in this room could ring now. Raises Problem."""
+    if is_outgoing:
+        raise Problem("urgent_for_invalid", "Only an incoming hook has UrgentFor.", kind="invalid_body")
+    await services.require_level(rules.URGENT_MESSAGES.since_level)
+    state = services.replica.state
+    if (group := state.groups.resolve(typed.removeprefix("@"))) is None:
+        raise Problem("urgent_group_unknown")
+    if len(group.accounts) > PEOPLE_MAX:
+        raise Problem("urgent_for_too_many")
+    if not any(state.may_read(id, key) for id in group.accounts):
+        raise Problem("urgent_group_outside")
+    return group.name
+
+
 def _address(services: Services, request: Request) -> str:
     """The client's address for the audit log, once all nodes know that field."""
     return (
@@ -266,8 +323,13 @@ def _requester(services: Services, request: Request) -> int:
         raise login_required() from None
 
 
-async def _managed(services: Services, request: Request, what: str) -> Hook:
-    """The hook of the path, if the client may change it. Acts on one's own hook audit themselves. Raises Problem."""
+async def _managed(
+    services: Services, request: Request, what: str, check: Callable[[Hook], Awaitable[None]] | None = None
+) -> Hook:
+    """The hook of the path, if the client may change it. Acts on one's own hook audit themselves. Raises Problem.
+
+    `check` may refuse the act before it is audited.
+    """
     key, session = _key(services, request), session_of(request.scope)
     by = _requester(services, request)
     if (hook_id := whole_number(request.path_params["id"])) is None:
@@ -277,10 +339,12 @@ async def _managed(services: Services, request: Request, what: str) -> Hook:
     hook = services.replica.state.hooks.by_id.get(hook_id)
     if hook is None or hook.key != key or _hides_hooks(services, session, key):
         raise Problem("hook_not_found")
-    if hook.by != by or session is None:
-        await (await room_manager(services, caller_of(request.scope), key)).audit(
-            services, what, f"{hook.room} {hook.id}", hook.audited(services.replica.state)
-        )
+    is_own = hook.by == by and session is not None
+    manager = None if is_own else await room_manager(services, caller_of(request.scope), key)
+    if check is not None:
+        await check(hook)
+    if manager is not None:
+        await manager.audit(services, what, f"{hook.room} {hook.id}", hook.audited(services.replica.state))
     return hook
 
 
@@ -299,6 +363,7 @@ def _shown(services: Services, hook: Hook, reader: int) -> HookShape:
             for one in reversed(hook.deliveries)
         ]
     else:
+        shown.urgent_for = hook.urgent_for or UNSET
         rows = reversed(RequestLogs.of(services).rows(hook.id))
         shown.requests = [
             HookRequests(row.result, row.detail, row.times, rfc3339(row.time_ms).decode()) for row in rows
@@ -306,8 +371,8 @@ def _shown(services: Services, hook: Hook, reader: int) -> HookShape:
     return shown
 
 
-def _new_hook_members(body: dict[str, Any], config: Config) -> tuple[str, str, str]:
-    """Label, target and word of a new hook. Raises Problem."""
+def _new_hook_members(body: dict[str, Any], config: Config) -> tuple[str, str, str, str]:
+    """Label, target, word and group of a new hook. Raises Problem."""
     new = parse(NewHook, body, config)
     label, target, word = new.label, new.target or "", new.word
     try:
@@ -325,4 +390,4 @@ def _new_hook_members(body: dict[str, Any], config: Config) -> tuple[str, str, s
             )
     except Refused as refused:
         raise refused_body(refused) from None
-    return label, target, word
+    return label, target, word, new.urgent_for

@@ -9,6 +9,7 @@ from __future__ import annotations
 from raftchat.chat.bots.answers import ENDED, INTERRUPTED, OPEN
 from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.chat.conversation.mentions import MENTIONS_MAX, MENTIONS_MAX_BYTES
+from raftchat.chat.urgent.limits import MINUTE_MS, PEOPLE_MAX, REPEAT_MS, RINGING_MS
 from raftchat.server.core.files.shapes import GIVEN_FILES
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -25,6 +26,12 @@ def posted_schemas() -> dict[str, Json]:
         "KeepUnread": {
             "description": "With `ThreadOnly`. `false`: the reply marks its whole thread as read for its author."
             " `true`: it does not. The default is `true` for API tokens and bots, and `false` for a login."
+        },
+        "Urgent": {
+            "description": f"`true`: it rings the people of a direct room, or else those whom it mentions by name or"
+            f" group, at most {PEOPLE_MAX}. It rings through quiet times and muted rooms, every"
+            f" {REPEAT_MS // MINUTE_MS} minutes for {RINGING_MS // MINUTE_MS} minutes, until they have read it. It is"
+            " not for guests, external people and scheduled messages."
         },
         "Files": GIVEN_FILES,
         "Confirm": {
@@ -73,6 +80,7 @@ def _context_schemas() -> dict[str, Json]:
         },
         "KeepUnread": {"type": "boolean", "description": "This reply did not mark its thread as read for its author."},
         "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
+        "Urgent": {"type": "boolean", "description": "It was sent as urgent. An edit keeps this, and rings nobody."},
         "Hook": api.shape({"ID": api.ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
         | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
         "Scheduled": api.ID | {"description": "The cluster posted it for this item of `/me/scheduled`."},

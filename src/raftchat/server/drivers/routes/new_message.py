@@ -17,7 +17,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.new_post import RESTRICTING, NewPost, parse_post
-from raftchat.server.core.actions.posting import ParentGone
+from raftchat.server.core.actions.posting import RefusedUnlessRepeated
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.files.forms import form_boundary, read_form
 from raftchat.server.core.files.receiving import IncomingFile, receiving
@@ -31,7 +31,7 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
-from raftchat.server.drivers.post_warnings import REQUIRE_THREAD, has_preview, post_warnings
+from raftchat.server.drivers.post_warnings import REQUIRE_THREAD, has_preview, post_warnings, urgent_warning
 from raftchat.server.drivers.routes.message_schemas import (
     posted_schemas,
 )
@@ -90,6 +90,11 @@ async def _form(
                 "schema": {"const": "dropped"},
                 "description": "Only if this request posted the message without its `Layout`, which is for bots.",
             },
+            "X-Not-Rung": {
+                "schema": {"type": "string"},
+                "description": "Only if this request posted an urgent message that will not ring all its people. As in"
+                " a query, each name with its `State` of `UrgentAddressee`: `bob=refuses&eve=no_device`.",
+            },
             "Idempotent-Replayed": {
                 "schema": {"const": "true"},
                 "description": "Only if it was posted before, under its Idempotency-Key.",
@@ -133,9 +138,10 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
             await posting.settle(services, writer, room, new)
         value = await posting.prepare(services, writer, room, new)
         warnings = post_warnings(session, new, has_preview=has_preview(value))
+        warnings += urgent_warning(services, session, room, new, value)
         outcome = await posting.commit(services, session, room, value, key)
-    except ParentGone as gone:
-        outcome = await posting.first_answer(services, session, gone, key)
+    except RefusedUnlessRepeated as refused:
+        outcome = await posting.first_answer(services, session, refused, key)
     services.counters.observe_post(services.clock_s() - began_s)
     answer, location = created(segment, outcome)
     headers = [

@@ -21,7 +21,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.rights import may_be_refused
 from raftchat.server.core.actions.new_post import NewPost, parse_post
 from raftchat.server.core.actions.posting import (
-    ParentGone,
+    RefusedUnlessRepeated,
     check,
     final_outcome,
     first_answer,
@@ -162,9 +162,9 @@ class SocketPosts:
             new = parse_post(services, post.writer.session, room, _without_room(parsed(post.frame)))
             try:
                 value = await prepare(services, post.writer, room, new)
-            except ParentGone as gone:
+            except RefusedUnlessRepeated as refused:
                 key = None if post.key is None else _checked(post.key, services.config.key_size_max_bytes)
-                first = await first_answer(services, post.writer.session, gone, key)
+                first = await first_answer(services, post.writer.session, refused, key)
                 self._decided(post.key, services.clock_s(), first)
             else:
                 self._propose(post.writer, post.key, room, value)

@@ -56,6 +56,8 @@ class Waiting(NamedTuple):
     """The message to push. It differs from `id` if the cause is the edit that ends a streamed answer."""
     is_call: bool = False
     """The message begins a built-in call in a direct room, so it is pushed without the usual delay."""
+    is_ring: bool = False
+    """It is a ring of an urgent message (`chat/urgent/`), which neither waits nor heeds quiet times."""
 
 
 @dataclass(slots=True)
@@ -83,7 +85,7 @@ class Backlog:
         self.last_post = 0
         """The newest post or edit that was read. A new leader would judge it again, perhaps by other settings."""
         self.keyword_rooms = KeywordRooms(self.read_index)
-        self._queue_warnings(0, self.read_index)
+        self._queue_from_state(0, self.read_index)
 
     @property
     def cursor(self) -> int:
@@ -112,13 +114,18 @@ class Backlog:
                 with self._services.faults.contained(DOING):
                     yield from self._consider(entry)
                 yield
-        self._queue_warnings(first_index, last_index)
+        self._queue_from_state(first_index, last_index)
         self.read_index = last_index
         self.last_post = written[-1].index if written else self.last_post
 
-    def _queue_warnings(self, first_index: int, last_index: int) -> None:
-        """They are taken from the state, because compaction drops their entries."""
-        push = self._replica.state.push
+    def _queue_from_state(self, first_index: int, last_index: int) -> None:
+        """Queue the warnings and urgent rings with such an index. Compaction drops their entries."""
+        push, urgent = self._replica.state.push, self._replica.state.urgent
+        for account, ring in urgent.rung.items():
+            if first_index <= ring.id <= last_index and (message := urgent.by_id.get(ring.message)) is not None:
+                self.last_considered = max(self.last_considered, ring.id)
+                for device in push.of.get(account, ()):
+                    self._enqueue(device, Waiting(ring.id, message.key, ring.time_ms, message.id, is_ring=True))
         for number, warning in push.warnings.items():
             if first_index <= warning.id <= last_index:
                 self._enqueue(push.devices[number], Waiting(warning.id, b"", 0))
@@ -214,7 +221,7 @@ class Backlog:
         if queue.due_id < messages[-1].id:
             wait_ms = UNREAD_FOR_S * 1000 if ActivePeople.of(self._services).is_active(device.account) else None
             since_ms = self._replica.log_time_ms
-            queue.due_id = max((queue.due_id, *(each.id for each in messages if each.is_call)))
+            queue.due_id = max((queue.due_id, *(each.id for each in messages if each.is_call or each.is_ring)))
             for waiting in messages:
                 posted_ms = state.time_corrections.ordered_ms(waiting.id, waiting.time_ms)
                 if wait_ms is not None and posted_ms + wait_ms > since_ms:
@@ -233,12 +240,24 @@ class Backlog:
         session = account.sessions.get(device.session)
         if session is None or is_suspended(state, session) or not self._services.visibility.sees(session, waiting.key):
             return None
+        if waiting.is_ring:
+            return (fields, Reason.MENTION) if self._still_rings(account, waiting) else None
         if waiting.is_call and not self._is_called(account, waiting.key, fields):
             return None
         if has_answered(account.name, fields):
             return None
         reason = rule.should_ring(state, self._keywords, account, waiting.key, waiting.message_id, fields, now_ms)
         return None if reason is None else (fields, reason)
+
+    def _still_rings(self, account: Account, waiting: Waiting) -> bool:
+        """Whether a ring is still needed. Of those that a failing push service has held up, only the last is."""
+        state = self._replica.state
+        message, last = state.urgent.by_id.get(waiting.message_id), state.urgent.rung.get(account.id)
+        if message is None or last is None or (last.message == message.id and last.id != waiting.id):
+            return False
+        # After its half hour it stands for the usual notification, which it has replaced.
+        is_quiet = rule.is_quiet(state, account.id, self._services.time_ms())
+        return message.waits_for(state, account.id, self._replica.log_time_ms if is_quiet else waiting.time_ms)
 
     def _is_called(self, account: Account, key: bytes, fields: Fields) -> bool:
         rosters = Rosters.of(self._services)

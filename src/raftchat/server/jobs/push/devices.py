@@ -14,7 +14,9 @@ from http import HTTPStatus
 
 from raftchat.chat.addresses import is_allowed, target_of
 from raftchat.chat.attention.push import Device, NoteProgress, Outcome
+from raftchat.chat.attention.rule import is_quiet
 from raftchat.chat.commands import Command
+from raftchat.chat.urgent.limits import REPEAT_MS
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.calls.rosters import RING_S
 from raftchat.server.core.http.problems import Problem
@@ -158,6 +160,10 @@ class Devices(Kind[Device]):
         if (found := backlog.judge(device, waiting)) is None:
             return None
         about = device, waiting.key, waiting.message_id, *found, self._badges.get(device.id)
+        if waiting.is_ring:
+            # A phone that was off must not ring hours later in the night.
+            ttl_s = REPEAT_MS // 1000 if is_quiet(self._replica.state, device.account, waiting.time_ms) else TTL_S
+            return notification.of_message(self._services, *about, is_ring=True), ttl_s
         return notification.of_message(self._services, *about), RING_S if waiting.is_call else TTL_S
 
     def _warning_for(self, device: Device, warning: int) -> tuple[bytes, int] | None:

@@ -32,9 +32,17 @@ _NOBODY = "mailto:raft-chat@example.org"
 
 
 def of_message(
-    services: Services, device: Device, key: bytes, message_id: int, fields: Fields, reason: Reason, badge: int | None
+    services: Services,
+    device: Device,
+    key: bytes,
+    message_id: int,
+    fields: Fields,
+    reason: Reason,
+    badge: int | None,
+    *,
+    is_ring: bool = False,
 ) -> bytes:
-    """`badge`: the number of unread messages in the inbox, if it is known."""
+    """`badge`: the number of unread messages in the inbox, if it is known. `is_ring`: of an urgent message."""
     state = services.replica.state
     words = catalog_for(state, device.account)
     title, body = title_of(services, words, key, message_id, fields, reason), excerpt_of(words, fields, _BODY_MAX)
@@ -51,6 +59,9 @@ def of_message(
         # "Missed call" replaces "is calling", and the next call must ring although that is still shown.
         tag, options["renotify"] = f"call-{key.decode()}", rings
         data |= {"ring": True} if rings else {}
+    if is_ring:
+        # Translators: the title of a notification. {title} says who wrote where.
+        title, options = words.t("Urgent: {title}", title=title), {"requireInteraction": True, "renotify": True}
     return _declared(words, title, words.isolated(body), device.page + fragment, tag, badge, data=data, **options)
 
 

@@ -93,6 +93,13 @@ def render(headers: Mapping[str, str], payload: Part) -> Rendered:
     return Rendered(card(dot, title, lines, named, more(rest, "label")), event_name(payload.get("status")))
 
 
+def critical_alerts(payload: Part) -> list[str]:
+    """Return a text that identifies each firing alert of the highest severity. It stays when the alert flaps."""
+    alerts = parts_of(payload.get("alerts")) if matches({}, payload) else []
+    labels = (_named(alert.get("labels")) for alert in alerts if _urgency(alert) == (False, 0))
+    return [repr(sorted((name, string_of(value)) for name, value in each.items())) for each in labels]
+
+
 def _is_resolved(part: Part) -> bool:
     return part.get("status") == "resolved"
 
