@@ -40,6 +40,7 @@ import { migrateStorage } from "./state/migration.js";
 import { mountBrand } from "./team/brand.js";
 import { closeOverlaysOnBack } from "./ui/back.js";
 import { dropStrayClicks } from "./ui/single-click.js";
+import { mountUrgent } from "./urgent/index.js";
 import { mountVoice } from "./voice/index.js";
 
 const base = new URL("./", document.baseURI);
@@ -94,6 +95,7 @@ mountSearch(app);
 mountSections(app);
 mountSettings(app);
 mountSignOn(app, base, settings.SignOn);
+mountUrgent(app);
 mountVoice(app);
 
 mountPages(app);

@@ -39,10 +39,11 @@ function parse(data) {
  * @param {{ notification?: Record<string, string> & { data?: { ring?: boolean } }, app_badge?: number }} push
  */
 async function show({ notification, app_badge: count }) {
-  const { title, body, lang, dir, tag, navigate, silent, requireInteraction, data: given } = notification ?? {};
+  const { title, body, lang, dir, tag, navigate, silent, requireInteraction, renotify: isAgain, data: given } = notification ?? {};
   const data = { fragment: fragmentOf(navigate), ...(given?.ring && { ring: true, until: Date.now() + RING_MS }) };
   // A call alerts although the last one is still shown as missed, but not again after the page's own notification.
-  const renotify = given?.ring && !(await worker.registration.getNotifications({ tag }))[0]?.data?.ring;
+  // Each ring of an urgent message alerts.
+  const renotify = given?.ring ? !(await worker.registration.getNotifications({ tag }))[0]?.data?.ring : isAgain || undefined;
   const options = { body, lang, dir, tag, silent, renotify, requireInteraction, icon: `${HOME}web/push/icon-192.png`, data };
   await worker.registration.showNotification(title || t("New message"), options);
   if (Number.isInteger(count)) await worker.navigator.setAppBadge?.(count).catch(() => {});

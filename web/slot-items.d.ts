@@ -124,7 +124,8 @@ export type Dialect = { name: string; bold: string; struck: string; toMarkdown(t
 
 export type MemberRight = keyof import("./protocol.js").MemberRights;
 
-export type Notification = { title: string; body: string; tag: string; fragment: string; silent: boolean };
+/** `isPushed`: a device that gets pushes gets this one at once, so the page must not show it too. */
+export type Notification = { title: string; body: string; tag: string; fragment: string; silent: boolean; isPushed?: boolean };
 
 export type Proof = { code?: string; passkey?: object };
 

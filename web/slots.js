@@ -120,6 +120,8 @@ export const slots = {
   quietTimes: new Slot(),
   /** @type {Slot<(draw: () => void) => import("./slot-items.js").Page>} On the page Notifications, for an account. */
   notificationSections: new Slot(),
+  /** @type {Slot<(user: string) => View>} On the card of a person who is enabled, below their status. */
+  personNotes: new Slot(),
 
   // The device's copy. `store.changed("cached")` saves it again.
 

@@ -196,6 +196,9 @@ def room_settings(walker: Walker, team: Team) -> None:
     walker.click("#hook-outgoing-close")
     walker.open("Edit list")
     walker.click("#hook-allow-close")
+    team.ask("POST", f"/rooms/{PRIVATE}/hooks", Label=WORD, UrgentFor="007")
+    walker.open("Critical alerts")
+    walker.click("#hook-urgency-close")
     walker.open("Add incoming")
     walker.submit("#hook-incoming", label=f"{WORD} {len(walker.screen)}")
     walker.close()
@@ -240,6 +243,17 @@ def composer(walker: Walker, team: Team) -> None:
     walker.look(".recording")
     walker.click("Discard")
     expect(walker.page.locator("#voice-dialog")).to_be_hidden()
+
+
+def urgent(walker: Walker, team: Team) -> None:
+    team.ask("PUT", "/me/settings", MEMBER, PausedUntil="2999-01-01T00:00:00Z")
+    own = team.say(ADMIN, f"@{MEMBER} {WORD}", Urgent=True)
+    in_room(walker)
+    walker.look(f'#log [data-id="{own}"] .urgent-mark [data-state]')
+    walker.type("#message", f"@{MEMBER} {WORD}", "#urgent-note p")
+    walker.type("#message", "")
+    team.ask("DELETE", f"/rooms/{ROOM}/messages/{own}")
+    team.ask("PUT", "/me/settings", MEMBER, PausedUntil=None)
 
 
 def files(walker: Walker, team: Team) -> None:
@@ -391,7 +405,7 @@ def offline(walker: Walker, team: Team) -> None:
 PARTS = [
     {first_start, as_guest, empty_pages, as_newcomer, mail},
     {sidebar, room, room_settings, calls},
-    {messages, composer, files, search, lists_for_later},
+    {messages, composer, urgent, files, search, lists_for_later},
     {users, own_account, filled_pages, bots},
 ]
 """Independent sets of scenes. A walk may leave out any set, because no scene needs one from another set."""

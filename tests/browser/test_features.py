@@ -40,6 +40,7 @@ SIGNS = {
     "sections": "[id^=section-own]",
     "settings": "#profile-page",
     "sign-on": "#sign-on-page",
+    "urgent": "#post-menu[data-offers~=urgent]",
     "voice": "#record",
 }
 """An element that each feature adds."""

@@ -71,3 +71,12 @@ test("a call alerts over a missed one, but only once", async () => {
   }
   assert.deepEqual(alerts, [false, true, false]);
 });
+
+test("each ring of an urgent message alerts, although the last one is still shown", async () => {
+  const { shown, push } = serviceWorker(() => null);
+  const urgent = { title: "Urgent: Ada", tag: "message-7", renotify: true, requireInteraction: true };
+  for (const notification of [urgent, urgent]) {
+    await push(notification);
+    assert.equal(shown.get(urgent.tag).renotify, true);
+  }
+});

@@ -10,6 +10,7 @@ import { html, keyed } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
 import { FormDialog } from "./form-dialog.js";
 import { requestsView } from "./hook-requests.js";
+import { offersUrgency, urgencyField, urgencyView } from "./hook-urgency.js";
 
 const REFRESH_MS = 2000; // no frame announces a delivery
 const LABEL = { name: "label", label: tc("of a room, group or other thing", "Name"), maxlength: 100, codes: /^label/ };
@@ -53,7 +54,17 @@ export class RoomHooks {
     view: () => this.#madeView(),
     closed: () => (this.#made = null),
   });
-  #incoming = this.#adding("incoming", (form) => form.field({ ...LABEL, hint: t("Shown as the author of the webhook's messages.") }));
+  #incoming = this.#adding("incoming", (form) => html`${form.field({ ...LABEL, hint: t("Shown as the author of the webhook's messages.") })}${urgencyField(form)}`);
+  #changed = null; // the hook whose group is being chosen
+  #urgency = new FormDialog({
+    name: "hook-urgency",
+    title: t("Critical alerts"),
+    yes: t("Save"),
+    fields: (form) => urgencyField(form, this.#changed.UrgentFor),
+    send: ({ urgentFor }) => this.#app.chat.setHookUrgency({ room: this.#room, id: this.#changed.ID, urgentFor }),
+    done: () => this.#load(),
+    failed: (problem) => this.#form.fail(problem),
+  });
   #outgoing = this.#adding("outgoing", (form) => html`${form.field(LABEL)}${form.field(TARGET)}${form.field(WORD)}`);
   #allowing = new FormDialog({
     name: "hook-allow",
@@ -75,7 +86,7 @@ export class RoomHooks {
     const follow = () => {
       if (store.account?.ID === owner && store.shown === "room" && store.room === this.#room) return;
       owner = store.account?.ID;
-      for (const each of [this.#incoming, this.#outgoing, this.#allowing]) each.discard();
+      for (const each of [this.#incoming, this.#outgoing, this.#allowing, this.#urgency]) each.discard();
       for (const each of [this.#result, this.#dialog]) each.close();
     };
     for (const topic of ["room", "page", "account"]) store.on(topic, follow);
@@ -109,8 +120,8 @@ export class RoomHooks {
       title: direction === "incoming" ? t("Add an incoming webhook") : t("Add an outgoing webhook"),
       yes: t("Add webhook"),
       fields,
-      send: ({ label, target, word }) =>
-        this.#app.chat.createHook({ room: this.#room, label: label.trim(), target, word: word?.trim() }),
+      send: ({ label, target, word, urgentFor }) =>
+        this.#app.chat.createHook({ room: this.#room, label: label.trim(), target, word: word?.trim(), urgentFor: urgentFor || undefined }),
       done: (_, made) => {
         this.#made = made;
         this.#result.show("#hook-copy");
@@ -145,7 +156,7 @@ export class RoomHooks {
     `;
   }
 
-  #row({ ID, Label, CreatedBy, CreatedAt, Status, Target, Word, WaitsFor, Deliveries = [], Requests }) {
+  #row({ ID, Label, CreatedBy, CreatedAt, Status, Target, Word, WaitsFor, Deliveries = [], Requests, UrgentFor }) {
     const name = Label || tc("webhooks", "Unnamed");
     const hook = { room: this.#room, id: ID };
     const mayChange = Boolean(this.#isOwner || this.#policy || CreatedBy === this.#app.store.account?.User);
@@ -155,6 +166,10 @@ export class RoomHooks {
     const retry = () => this.#change(() => this.#app.chat.retryHook(hook), t("Retrying {webhook}.", { webhook: name }));
     const button = (label, spoken, run) =>
       html`<button type="button" aria-label=${spoken} @click=${run}>${label}</button>`;
+    const chooseGroup = () => {
+      this.#changed = { ID, UrgentFor };
+      this.#urgency.show();
+    };
     const time = momentText(new Date(CreatedAt));
     return html`<li>
       <div>
@@ -162,6 +177,7 @@ export class RoomHooks {
         ${Target && html`<small>${Word
           ? t("Messages that begin with {word} go to {url}", { word: Word, url: Target })
           : t("All messages go to {url}", { url: Target })}</small>`}
+        ${urgencyView(UrgentFor)}
         <small>${CreatedBy ? t("Added by {user}, {time}", { user: CreatedBy, time }) : t("Added by the operator, {time}", { time })}</small>
         <small><span class="form-error">${TROUBLE[Status]} ${error && failureView(error)}</span></small>
         ${WaitsFor && Status === "active" && html`<small>${t("Waiting for a bot to finish its answer.")}</small>`}
@@ -172,6 +188,7 @@ export class RoomHooks {
         ${Requests && requestsView(Requests)}
       </div>
       ${mayChange && html`<div class="buttons">
+        ${!Target && offersUrgency(UrgentFor) && button(t("Critical alerts"), t("Critical alerts of {webhook}", { webhook: name }), chooseGroup)}
         ${error && button(t("Retry"), t("Retry {webhook}", { webhook: name }), retry)}${button(t("Remove"), t("Remove {name}", { name }), remove)}
       </div>`}
     </li>`;

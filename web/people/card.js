@@ -3,6 +3,7 @@
 
 import { presenceAvatar } from "../frame/parts.js";
 import { partnerOf, roomOf } from "../frame/rooms.js";
+import { slots } from "../slots.js";
 import { people } from "../state/people.js";
 import { t, tc } from "../text/i18n.js";
 import { localTime, statusEnd } from "../text/profile.js";
@@ -92,6 +93,7 @@ export function showCard(app, opener, author, mention = null) {
     render(html`<div>
       <div class="about">${factsView(store, author)}</div>
       ${person?.Status && !person.Disabled && html`<p class="status" dir="auto">${person.Status} <small>${statusEnd(person)}</small></p>`}
+      ${person && !person.Disabled && !person.Bot && slots.personNotes.all(author.User)}
       <div class="buttons">${offers(app, author, mention).map(button)}</div>
     </div>`, dialog);
     if (dialog.open && opener.isConnected) place(dialog, opener);

@@ -8,6 +8,7 @@ import { quietChange, quietErrors, quietFields } from "./quiet-fields.js";
 
 const LEVELS = { all: t("All messages"), mentions: t("Mentions, keywords, replies"), nothing: t("Nothing (mute)") };
 const SOUNDS = { system: /* Translators: The sound of notifications. */ t("Device default"), chime: t("A chime while the chat is open"), none: t("No sound") };
+const URGENT = { everybody: t("Everybody"), people: t("People, but not programs"), nobody: t("Nobody") };
 const COMMA = /[,;\n\u060c\u061b\u3001\uff0c\uff1b]/; // or a semicolon, also as Arabic, Japanese and Chinese keyboards type them
 const KEYWORDS = {
   name: "keywords",
@@ -24,8 +25,8 @@ const KEYWORDS = {
  * @param {(text: string) => void} notice
  */
 export function choicesView(form, quiet, notice) {
-  const { Keywords = [], Notify = "mentions", NameInMuted = false, Sound = "system", QuietFrom } = quiet.settings;
-  const save = async (/** @type {Record<string, any>} */ { notify, keywords, muted, sound, ...times }) => {
+  const { Keywords = [], Notify = "mentions", NameInMuted = false, Sound = "system", UrgentFrom = "everybody", QuietFrom } = quiet.settings;
+  const save = async (/** @type {Record<string, any>} */ { notify, keywords, muted, sound, urgent, ...times }) => {
     const errors = quietErrors(times);
     if (errors) return form.reject(errors);
     const typed = String(keywords).split(COMMA).map((each) => each.trim()).filter(Boolean);
@@ -36,6 +37,7 @@ export function choicesView(form, quiet, notice) {
       keywords: changed(typed, Keywords),
       nameInMuted: changed(Boolean(muted), NameInMuted),
       sound: changed(sound, Sound),
+      urgentFrom: changed(urgent, UrgentFrom),
       ...quietChange(quiet, times),
     }), t("Saved for all your devices."));
   };
@@ -56,6 +58,7 @@ export function choicesView(form, quiet, notice) {
           .value=${Keywords.join(", ")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
       ${select("sound", t("Sound"), SOUNDS, Sound)}
       ${quietFields(form, quiet, notice)}
+      ${select("urgent", t("Who can ring you with urgent messages"), URGENT, UrgentFrom, t("They ring through quiet times and in muted rooms. If you refuse one, its writer is told."))}
       <div class="buttons">
         ${form.submitButton(t("Save"))}
         ${QuietFrom && html`<button type="button" @click=${clear}>${t("No quiet hours")}</button>`}

@@ -80,7 +80,7 @@ export function mountPush(app) {
   slots.slashCommands.add({ name: "/dnd", icon: "bell-off", note: t("Pause notifications"), run: (text, done) => useDnd(({ dnd }) => dnd(app, quiet, text, done)) });
   slots.quietTimes.add(() => quiet.isQuiet());
   slots.notifiers.add((notification) => {
-    if (device.isOn) device.show(notification);
+    if (device.isOn && !notification.isPushed) device.show(notification);
     return device.isOn;
   });
   slots.pages.add({

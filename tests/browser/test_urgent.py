@@ -1,0 +1,51 @@
+"""Paused notifications and urgent messages in the web client."""
+
+from playwright.sync_api import expect
+
+from tests.browser.looks import looks_right
+from tests.browser.messages import Colleague, as_ada, row
+from tests.support.nodes.people import device, register
+from tests.support.waiting import wait_for
+
+ASLEEP = {"PausedUntil": "2999-01-01T00:00:00Z"}
+
+
+def test_writer_learns_of_a_pause_sends_as_urgent_and_sees_who_has_read_it(page, node):
+    hello = Colleague(node, "Bob").say("hello")
+    register(node, "Eve")
+    bob = device(node, "Bob")
+    bob("PUT", "/me/settings", **ASLEEP)
+    device(node, "Eve")("PUT", "/me/settings", UrgentFrom="nobody")
+    row(as_ada(page, node), hello).locator(".byline strong").click()
+    expect(page.locator(".person-card")).to_contain_text("Notifications are paused")
+    page.keyboard.press("Escape")
+    note = page.locator("#urgent-note")
+    page.fill("#message", "@Bob and @Eve the site is down")
+    expect(note).to_have_text("Notifications are paused for Bob · No device to ring: Bob")
+    page.click("#post-menu")
+    page.get_by_role("menuitemcheckbox", name="Urgent").click()
+    expect(note).to_have_text("Urgent messages refused: Eve · No device to ring: Bob")
+    looks_right(page)
+    page.press("#message", "Enter")
+    states = page.locator("#log .urgent-mark [data-state]")
+    expect(states).to_have_text(["Urgent messages refused: Eve", "No device to ring: Bob"])
+    bob("PUT", "/me/rooms/general", ReadID=node.history("general")[-1]["ID"])
+    page.reload()
+    expect(states).to_have_text(["Seen by Bob", "Urgent messages refused: Eve"])
+    looks_right(page)
+
+
+def test_open_page_rings_through_a_pause_until_the_message_is_opened(page, node):
+    Colleague(node, "Bob").say("hello")
+    bob = device(node, "Bob")
+    as_ada(page, node)
+    device(node, "Ada")("PUT", "/me/settings", **ASLEEP)
+    bob("PUT", "/rooms/ops", Create=True)
+    id = bob("POST", "/rooms/ops", Message="@Ada the <b>site</b> is down", Urgent=True).json()["ID"]
+    banner = page.locator("#urgent-ring")
+    expect(banner).to_have_text("Urgent: Bob in ops@Ada the <b>site</b> is down")
+    looks_right(page)
+    banner.get_by_role("link").press("Enter")
+    expect(row(page, id).locator(".urgent-mark")).to_have_text("Urgent")
+    expect(banner).to_be_empty()
+    wait_for("the read mark", lambda: bob("GET", f"/rooms/ops/messages/{id}/urgent").json()[0]["State"] == "seen")

@@ -1,0 +1,15 @@
+// All of the feature that is no part of the first load.
+
+import { defineAddressees } from "./addressees.js";
+import { Availabilities, definePausedNote } from "./availability.js";
+import { composerNote } from "./composer-note.js";
+import { mountRinging } from "./ringing.js";
+
+/** @param {import("../app.js").App} app */
+export function mountViews(app) {
+  const known = new Availabilities(app);
+  defineAddressees(app);
+  definePausedNote(known);
+  app.store.changed("composer");
+  return { ring: mountRinging(app), composerNote: composerNote.bind(null, app.store, known) };
+}
