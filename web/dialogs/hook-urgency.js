@@ -6,7 +6,7 @@ import { html } from "../ui/render.js";
 
 const FIELD = {
   name: "urgentFor",
-  label: t("Critical alerts are urgent for"),
+  label: t("Group on call"),
   hint: t("Critical alerts of Alertmanager and Grafana ring this group through quiet times, until they are seen."),
   codes: /^urgent/,
 };

@@ -127,6 +127,13 @@ const COMPLETE = {
   not_a_voter: t("Only a voting server can be the leader."),
   already_voter: t("This is already a voting server."),
   already_learner: t("This is already a non-voting server."),
+
+  urgent_forbidden: t("You cannot send urgent messages."),
+  urgent_for_nobody: t("Mention the people or the group that it should ring."),
+  urgent_not_scheduled: t("An urgent message cannot be sent later."),
+  urgent_not_yours: t("Only its writer sees who has seen an urgent message."),
+  urgent_group_unknown: t("The team has no group of this name."),
+  urgent_group_outside: t("Nobody in this group can read the room."),
 };
 
 /** @type {Record<string, string>} Texts that a sentence for the error's values follows, which names the cause or the limit. */
@@ -162,15 +169,9 @@ const SUMMARIES = {
   too_many_own_invites: t("You have reached your limit of invites. Revoke one first."),
   ...shared(["too_many_sections", "too_many_passkeys", "too_many_own_emoji", "too_many_scheduled"],
     t("You have reached your limit. Remove one before you add another.")),
-  urgent_forbidden: t("You cannot send urgent messages."),
-  urgent_for_nobody: t("Mention the people or the group that it should ring."),
   urgent_for_too_many: t("This would ring too many people."),
   urgent_too_often: t("You have sent too many urgent messages in the last hour."),
   urgent_too_wide: t("Too many different people have been rung lately, by you or in this room."),
-  urgent_not_scheduled: t("An urgent message cannot be sent later."),
-  urgent_not_yours: t("Only its writer sees who has seen an urgent message."),
-  urgent_group_unknown: t("The team has no group of this name."),
-  urgent_group_outside: t("Nobody in this group can read the room."),
   too_many_reminders: t("This room has reached its limit of reminders. Stop one first."),
   join_by_certificate: t("These servers use their own certificates, so a join command cannot add one."),
 };

@@ -7,9 +7,9 @@ from urllib.parse import urlencode
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.messages.message import members_in
 from raftchat.server.core.actions.new_post import Layout, NewPost
+from raftchat.server.core.actions.urgent_reach import not_rung
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.views.urgent import not_rung
 
 REQUIRE_THREAD = "Refuses a `ReplyTo` that is 0, empty or false. One whose message is gone is always refused."
 

@@ -17,9 +17,9 @@ from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.message_fields import mention_members
 from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.actions.urgent import urgent_refusal
+from raftchat.server.core.actions.urgent_reach import not_rung
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.views.urgent import not_rung
 from raftchat.server.drivers.hooks.formats.alertmanager import critical_alerts
 from raftchat.slack_text.markdown import shortened
 from raftchat.slack_text.mrkdwn import Part

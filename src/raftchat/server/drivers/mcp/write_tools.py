@@ -15,11 +15,11 @@ from raftchat.server.core.actions.posting import post
 from raftchat.server.core.actions.reacting import react
 from raftchat.server.core.actions.read_access import reach_room, stored_message
 from raftchat.server.core.actions.tasks import set_task
+from raftchat.server.core.actions.urgent_reach import MEANINGS, not_rung
 from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.shape import Rule, Shape, given
-from raftchat.server.core.views.urgent import MEANINGS, not_rung
 from raftchat.server.drivers.mcp.bounds import FLAG, NUMBER, TASK, TEXT, array, described
 from raftchat.server.drivers.mcp.room_names import room_named, room_to_post_in
 from raftchat.server.drivers.mcp.tool import Context, Id, RoomKey, Tool

@@ -269,7 +269,7 @@ async def _set_urgency(services: Services, request: Request) -> Response:
 async def _group_to_ring(services: Services, key: bytes, typed: str, *, is_outgoing: bool) -> str:
     """Return the exact name of a group that a hook in this room could ring now. Raises Problem."""
     if is_outgoing:
-        raise Problem("urgent_for_invalid", "Only an incoming hook has UrgentFor.", kind="invalid_body")
+        raise Problem("body_unknown_member", "Only an incoming hook has UrgentFor.", kind="invalid_body")
     await services.require_level(rules.URGENT_MESSAGES.since_level)
     state = services.replica.state
     if (group := state.groups.resolve(typed.removeprefix("@"))) is None:

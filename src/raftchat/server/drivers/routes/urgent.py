@@ -13,12 +13,12 @@ from raftchat.chat.urgent.messages import KEPT_MAX, Origin
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.actions.read_access import reach_message
+from raftchat.server.core.actions.urgent_reach import MEANINGS, Obstacle, Reach, obstacle, reach_of
 from raftchat.server.core.http import api
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.query import user_of_segment
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.views.urgent import MEANINGS, Obstacle, Reach, obstacle, reach_of
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.drivers.routes.request import account_session, own_session, query_of, settle_read
 
