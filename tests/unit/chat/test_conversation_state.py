@@ -137,6 +137,23 @@ def test_rows_in_the_form_of_older_snapshots_load_or_are_refused() -> None:
             Rows(Table()).load(wrong)
 
 
+@pytest.mark.parametrize("seed", range(3))
+def test_cached_totals_of_a_message_with_many_reactions_equal_its_rows(seed: int) -> None:
+    random, rows = Random(seed), Rows(table := Table())
+    for stamp in range(1, 900):
+        message, tag, account = random.randint(1, 2), random.choice((16, 16, 16, 17)), random.randint(1, 80)
+        if stamp % 400 == 0:
+            rows.cut_messages(1, 2, 99)
+        elif random.random() < 0.15:
+            rows.cut(1, message, (tag, account), (tag, account + 1))
+        else:
+            rows.put(1, message, tag, account, stamp if random.random() < 0.97 else 1)
+        uncached = Rows(table)
+        assert rows.stamp(1, message) == uncached.stamp(1, message)
+        assert (rows.reactions(1, message), rows.reactions(2, message)) == (uncached.reactions(1, message), (0, []))
+    assert rows.reactions(1, 2)[0] > 64
+
+
 def test_a_long_thread_is_told_once_with_its_last_reply() -> None:
     chat = Chat()
     root = chat.post(b"a")

@@ -36,10 +36,20 @@ cdef class Reader:
 
 
 @cython.final
+cdef class Totals:
+    cdef uint64_t room, stamp
+    cdef Py_ssize_t reactions
+    cdef dict by_tag
+
+    cdef int add(self, uint64_t tag, Py_ssize_t count) except -1
+
+
+@cython.final
 cdef class Rows:
     cdef Keyspace rows, by_stamp
     cdef Py_ssize_t count
     cdef readonly dict counts
+    cdef dict totals                    # by message: a cache for those with many reactions
 
     cdef int add(self, uint64_t tag, Py_ssize_t count) except -1
     cdef Reader reader(self)

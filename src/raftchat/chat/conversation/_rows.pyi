@@ -20,6 +20,10 @@ class Reader:
     """For Cython only."""
 
 @final
+class Totals:
+    """For Cython only."""
+
+@final
 class Rows:
     def __init__(self, table: Table) -> None: ...
     def __len__(self) -> int: ...

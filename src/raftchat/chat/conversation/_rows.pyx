@@ -1,6 +1,7 @@
 """The rows (room, message, tag, other) → stamp in the state's table. `_rows.pyi` describes the methods.
 
-A second keyspace lists each message under the highest stamp of its rows.
+A second keyspace lists each message under the highest stamp of its rows. For messages with many reactions, that stamp and
+the counts are cached, so that a reaction costs the same however many there are.
 """
 
 cimport cython
@@ -21,6 +22,8 @@ cdef enum:
     REPLIES_READ_MAX = 4
     READS_PER_CHANGE = 64               # So many rows are read in the time of changing one.
     CHANGES_PER_REACTION = 8
+    CACHED_FROM_REACTIONS = 32
+    CACHED_MAX = 1024                   # messages
 
 cdef uint64_t ANY = <uint64_t>-1
 cdef int[5] _WIDTHS = [4, 6, 2, 6, 6]
@@ -59,6 +62,56 @@ cdef class Reader:
         return 0
 
 
+@cython.final
+cdef class Totals:
+    """What reading all rows of a message would find: its highest stamp, and its reactions in all and by tag."""
+
+    cdef int add(self, uint64_t tag, Py_ssize_t count) except -1:
+        if tag >= FIRST_EMOJI:
+            self.reactions += count
+            _count(self.by_tag, tag, count)
+        return 0
+
+
+cdef int _count(dict counts, uint64_t tag, Py_ssize_t more) except -1:
+    more += <Py_ssize_t>counts.get(tag, 0)
+    if more:
+        counts[tag] = more
+    else:
+        counts.pop(tag, None)
+    return 0
+
+
+cdef Totals _cached(Rows rows, uint64_t room, uint64_t message):
+    cdef Totals totals = rows.totals.get(message) if rows.totals else None
+    return totals if totals is not None and totals.room == room else None
+
+
+cdef Totals _totals(Rows rows, uint64_t room, uint64_t message):
+    """Return a message's totals, and cache them if it has many reactions. Only cached ones have a stamp."""
+    cdef Totals totals = _cached(rows, room, message)
+    cdef Reader reader
+    cdef uint64_t tag
+    cdef Py_ssize_t count
+    if totals is not None:
+        return totals
+    totals, reader = Totals.__new__(Totals), rows.reader()
+    totals.room, totals.by_tag = room, {}
+    reader.seek(room, message, FIRST_EMOJI, message)
+    while reader.has_row:
+        tag, count = reader.row.tag, 0
+        while reader.has_row and reader.row.tag == tag:
+            count += 1
+            reader.step()
+        totals.add(tag, count)
+    if totals.reactions >= CACHED_FROM_REACTIONS:
+        if len(rows.totals) >= CACHED_MAX:
+            rows.totals.clear()
+        totals.stamp = _stamp(rows, room, message)
+        rows.totals[message] = totals
+    return totals
+
+
 def _steps(Rows rows, tuple prefix, tuple start, tuple stop):
     """Yields a reader that stands at the next row of a range. The caller reads at most `STEP_ROWS`, and leaves it at the
     row after. So other threads get their turn in a long walk."""
@@ -81,6 +134,9 @@ cdef void _pack(Packed *key, Keyspace keyspace, uint64_t first, uint64_t second,
 
 
 cdef uint64_t _stamp(Rows rows, uint64_t room, uint64_t message) except? 0:
+    cdef Totals totals = _cached(rows, room, message)
+    if totals is not None:
+        return totals.stamp
     cdef Reader reader = rows.reader()
     cdef uint64_t newest = 0, replies = 0
     cdef Packed start, stop
@@ -107,12 +163,19 @@ cdef int _put(Rows rows, Row row, bint is_new) except -1:
     cdef uint64_t before = _stamp(rows, row.room, row.message) if row.stamp else 0
     cdef Packed key, value
     cdef Entry found
+    cdef Totals totals = _cached(rows, row.room, row.message)
     _pack(&key, rows.rows, row.room, row.message, row.tag)
     add_number(&key, row.other)
     value.size = 0
     add_number(&value, row.stamp)
-    rows.add(row.tag, is_new or not rows.rows.table.get(key.data, key.size, &found))
+    is_new = is_new or not rows.rows.table.get(key.data, key.size, &found)
+    rows.add(row.tag, is_new)
     rows.rows.table.put(key.data, key.size, value.data, value.size)
+    if totals is not None and row.stamp >= totals.stamp:
+        totals.stamp = row.stamp
+        totals.add(row.tag, is_new)
+    elif totals is not None:
+        del rows.totals[row.message]    # It may have replaced the row with the highest stamp.
     return rows._restamp(row.room, row.message, before, row.stamp) if row.stamp > before else 0
 
 
@@ -125,7 +188,7 @@ cdef void _let_threads_run() noexcept:
 cdef class Rows:
     def __init__(self, Table table not None):
         self.rows, self.by_stamp = Keyspace(table, Space.CONVERSATION), Keyspace(table, Space.CONVERSATION_BY_STAMP)
-        self.counts = {}
+        self.counts, self.totals = {}, {}
 
     def __len__(self):
         return self.count
@@ -142,12 +205,7 @@ cdef class Rows:
 
     cdef int add(self, uint64_t tag, Py_ssize_t count) except -1:
         self.count += count
-        count += <Py_ssize_t>self.counts.get(tag, 0)
-        if count:
-            self.counts[tag] = count
-        else:
-            self.counts.pop(tag, None)
-        return 0
+        return _count(self.counts, tag, count)
 
     cdef Reader reader(self):
         cdef Reader reader = Reader.__new__(Reader)
@@ -169,17 +227,8 @@ cdef class Rows:
         return found
 
     def reactions(self, uint64_t room, uint64_t message):
-        cdef Reader reader = self.reader()
-        cdef uint64_t count = 0, tag = 0
-        tags = []
-        reader.seek(room, message, FIRST_EMOJI, message)
-        while reader.has_row:
-            count += 1
-            if reader.row.tag != tag:
-                tag = reader.row.tag
-                tags.append(tag)
-            reader.step()
-        return count, tags
+        cdef Totals totals = _totals(self, room, message)
+        return totals.reactions, sorted(totals.by_tag)
 
     def stamp(self, uint64_t room, uint64_t message):
         return _stamp(self, room, message)
@@ -270,10 +319,15 @@ cdef class Rows:
 
     def cut(self, room, message, tuple start not None, tuple stop not None):
         removed = list(self.rows.scan(room, message, start=start, stop=stop))
+        cdef Totals totals = _cached(self, room, message)
         if removed:
             before = self.stamp(room, message)
-            for row in removed:
-                self.add(row[0], -1)
+            for tag, _, stamp in removed:
+                self.add(tag, -1)
+                if totals is not None:
+                    totals.add(tag, -1)
+                    if stamp == before:
+                        self.totals.pop(message, None)  # Only the rows know the next highest stamp.
             self.rows.cut(room, message, start=start, stop=stop)
             self._restamp(room, message, before, self.stamp(room, message))
 
@@ -294,6 +348,7 @@ cdef class Rows:
         # Only now, because a reader does not outlast a change.
         self.rows.cut(room, start=(1,), stop=(reader.row.message if reader.has_row else below,))
         for message, newest in stamps:
+            self.totals.pop(message, None)
             self._restamp(room, message, newest, 0)
         return spent
 
