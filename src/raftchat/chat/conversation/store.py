@@ -169,6 +169,14 @@ class Conversation(TablePart):
         found, _, cursor = self.rows.reactions_by(frozenset((account,)), start, rows)
         return [(self._keys[room], id, orjson.loads(self._emoji[tag])) for room, id, tag, _ in found], cursor
 
+    def reactors(self, key: bytes, message_id: int, emoji: Iterable[str]) -> set[int]:
+        """Return the accounts that have reacted to a message with any of these emoji."""
+        room, tags = self._room_of(key, message_id), filter(None, map(self._tags.get, emoji))
+        return set[int]().union(*(self.rows.others(room, message_id, tag) for tag in tags))
+
+    def count_reactions(self, key: bytes, message_id: int) -> int:
+        return self.rows.reactions(self._room_of(key, message_id), message_id)[0]
+
     def has_room_for(self, key: bytes, message_id: int, emoji: Iterable[str]) -> bool:
         """Whether all these emoji fit on the message, beside those that it has."""
         _, tags = self.rows.reactions(self._room_of(key, message_id), message_id)

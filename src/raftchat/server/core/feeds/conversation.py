@@ -5,6 +5,7 @@ from __future__ import annotations
 from raftchat.server.core.feeds.feed import Feed
 from raftchat.server.core.feeds.frame import Frame, Message
 from raftchat.server.core.http.shape import Shape
+from raftchat.server.core.services.fanout.conversation_frames import CROWD
 from raftchat.server.core.services.fanout.reaction_frames import HOLD_MAX_S, UNSHOWN_MAX_S
 
 
@@ -13,6 +14,7 @@ class ChangedFrame(Frame):
         "a message as it is now, because its reactions, pin, replies or task changed. After `since` it comes once"
         " for each such message. `Index` is where to resume; it can equal that of the frame before. Every socket gets"
         " it for a message that gets its `LinkPreview` after it was posted."
+        f" From {CROWD} reactions on, a message's further ones are merged as for `Reacted`."
     )
     room_name: str
     changed: Message

@@ -193,8 +193,8 @@ class Resume:
 def go_live(services: Services, socket: SocketProtocol, rooms: Rooms, login: SocketLogin) -> None:
     """Send the socket what is applied from now on."""
     OpenSockets.of(services).audience.subscribe(socket, rooms, login, socket.conversation)
-    if socket.conversation is Detail.COMPACT:
-        OpenSockets.of(services).reactions.add(socket, rooms, login)
+    if socket.conversation is not Detail.NOTHING:
+        OpenSockets.of(services).reactions[socket.conversation].add(socket, rooms, login)
 
 
 def reset_frame(reason: str, since: int, epoch: int) -> bytes:

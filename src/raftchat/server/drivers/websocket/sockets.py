@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from raftchat.server.core.services.bot_sockets import BotSockets
-from raftchat.server.core.services.fanout.reaction_frames import ReactionFrames
+from raftchat.server.core.services.fanout.hub import Detail
+from raftchat.server.core.services.fanout.reaction_frames import CrowdFrames, ReactionFrames
 from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.websocket.audience import Audience
@@ -21,9 +22,8 @@ class OpenSockets(Feature):
         services.replica.faults.close_all_sockets = self.logins.fail_all
         BotSockets.of(services).counters["all"] = self.logins.count
         self.audience = Audience(services.hub, services.replica, services.visibility, services.focuses)
-        self.reactions = ReactionFrames(
-            services.replica, services.visibility, self.audience.sockets_of, services.focuses
-        )
+        needs = services.replica, services.visibility, self.audience.sockets_of, services.focuses
+        self.reactions = {Detail.COMPACT: ReactionFrames(*needs), Detail.WHOLE: CrowdFrames(*needs)}
         self.resumes = asyncio.Semaphore(_RESUMES_PER_ITERATION)
         """Limits the sockets that read history in one iteration of the event loop."""
 

@@ -155,7 +155,8 @@ class Stream:
         posts = SocketPosts(services, socket, login, scope.get("client"), self._waiting_bytes)
         with ExitStack() as cleanup:
             cleanup.callback(self._sockets.audience.unsubscribe, socket)
-            cleanup.callback(self._sockets.reactions.discard, socket)
+            for reactions in self._sockets.reactions.values():
+                cleanup.callback(reactions.discard, socket)
             cleanup.callback(services.focuses.discard, socket)
             self._focus(socket, login, options)
             history = self._start_messages(socket, login, options, since, reset, posts.answers)

@@ -13,7 +13,7 @@ from raftchat.chat.commands import Command, delete_message, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.ipc.frames import Refusal
 from raftchat.server.core.feeds import presence
-from raftchat.server.core.services.fanout import reaction_frames
+from raftchat.server.core.services.fanout import conversation_frames, reaction_frames
 from raftchat.server.drivers.websocket import marks
 from tests.support.server.fake_raft import record
 from tests.support.server.team import ADMIN
@@ -52,6 +52,24 @@ def held(team: People, monkeypatch: pytest.MonkeyPatch) -> int:
     """The ID of a message in the hall. Only the first reaction is sent without a cause."""
     monkeypatch.setattr(reaction_frames, "HOLD_MIN_S", 3600)
     return team.say("hall", "applaud this")
+
+
+def test_other_sockets_get_a_crowded_message_once_for_many_reactions_and_can_resume_from_it(
+    team: People, held: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(conversation_frames, "CROWD", 1)
+    with team.socket(team.bob, "?conversation=true") as socket:
+        team.wait_subscribed(1)
+        team.commit(reaction(team, "zoe", held))
+        first = frame(socket)
+        team.commit(reaction(team, "yan", held))
+        team.commit(reaction(team, "yan", team.message, room=b"vault"))
+        team.commit(reaction(team, "zoe", held, on=False))
+        later = team.say("hall", "later")
+        merged = frame(socket)
+        assert [each["Changed"]["Reactions"][0]["Users"] for each in (first, merged)] == [["zoe"], ["yan"]]
+        assert frame(socket)["Post"]["ID"] == later
+    assert first["Index"] <= merged["Index"] == later - 4, "the entry before the first reaction that was held"
 
 
 def test_presence_comes_as_lists_whose_changes_are_merged(team: People, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -34,7 +34,7 @@ from raftchat.ipc.frames import Leader
 from raftchat.log.authors import Names
 from raftchat.server.core.services.applying._slices import SliceLoop, Subscription
 from raftchat.server.core.services.applying.applied import Slice, Stage, Subscriber
-from raftchat.server.core.services.fanout.conversation_frames import ConversationFrames, differences
+from raftchat.server.core.services.fanout.conversation_frames import ConversationFrames, differences, in_crowds
 from raftchat.server.core.services.fanout.edited_frames import EditedFrames, FramesWithout
 from raftchat.server.core.services.fanout.hub import Detail, FrameSource, Hub
 from raftchat.server.core.services.faults import Faults, Recovery
@@ -290,15 +290,18 @@ class Replica(SliceLoop):
         """Return the frames for each kind of socket, or None if all get those of `source`."""
         if not (changed := set(applied.events(Changed))):
             return None
-        others = changed.difference(reaction.changed for reaction in differences(applied))
-        shown = {Detail.NOTHING: [], Detail.WHOLE: sorted(changed), Detail.COMPACT: sorted(others)}
+        # `reaction_frames.py` sends these.
+        held = {Detail.COMPACT: (reactions := differences(applied))}
+        held[Detail.WHOLE] = in_crowds(reactions, self.state.conversation)
+        shown = {detail: sorted(changed.difference(each.changed for each in held[detail])) for detail in held}
+        shown[Detail.NOTHING] = []
         return {
-            detail: ConversationFrames(source, changes, self._message_if_readable, self._rendering)
+            detail: ConversationFrames(source, changes, self.message_if_readable, self._rendering)
             for detail, changes in shown.items()
         }
 
-    def _message_if_readable(self, key: bytes, message_id: int) -> bytes | None:
-        """A reaction to an old message that is damaged on this node must not end the worker."""
+    def message_if_readable(self, key: bytes, message_id: int) -> bytes | None:
+        """Return `message`, or None if it is damaged on this node. A reaction to it must not end the worker."""
         try:
             return self.message(key, message_id)
         except (LogError, OSError) as error:

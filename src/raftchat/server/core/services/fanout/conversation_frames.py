@@ -15,12 +15,26 @@ from raftchat.server.core.services.fanout.hub import FloorOf, FrameSource, Guard
 
 _LOOK_AHEAD = 4096
 """Changes that one walk over the rows finds."""
+CROWD = 100
+"""From this many reactions on, a message is not sent whole for each further one."""
 
 
 def differences(applied: Slice) -> list[Reacted]:
     """The reactions that compact sockets get as `Reacted`. These may overtake the slice's messages, so a reaction to
     one of those stays a `Changed`."""
     return [each for each in applied.events(Reacted) if each.changed.id < applied.first_index]
+
+
+def in_crowds(reactions: list[Reacted], conversation: Conversation) -> list[Reacted]:
+    """Return those of a slice's `differences` whose message has a `CROWD` of reactions."""
+    messages = {(each.changed.key, each.changed.id) for each in reactions}
+    crowded = {id for key, id in messages if conversation.count_reactions(key, id) >= CROWD}
+    return [each for each in reactions if each.changed.id in crowded] if crowded else []
+
+
+def changed_frame(key: bytes, message: bytes, position: int) -> bytes:
+    """Return a `Changed` frame. `message`: as it is served. `position`: where the client can resume."""
+    return b'{"RoomName":%b,"Changed":%b,"Index":%d}' % (orjson.dumps(key.decode()), message, position)
 
 
 class ConversationFrames:
@@ -59,8 +73,7 @@ class ConversationFrames:
             with self._guard(key):
                 message = self._render(key, changed.id)
             if message is not None:
-                name = orjson.dumps(key.decode())
-                found.append((key, b'{"RoomName":%b,"Changed":%b,"Index":%d}' % (name, message, changed.position)))
+                found.append((key, changed_frame(key, message, changed.position)))
         if first_index <= last_index:
             found += self._source.frames(first_index, last_index, names, floor_of)
         return found

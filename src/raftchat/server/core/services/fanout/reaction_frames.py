@@ -1,4 +1,7 @@
-"""The `Reacted` frames of compact sockets: reactions as differences, merged over a short time.
+"""The frames for reactions that are merged over a short time.
+
+Compact sockets get the differences, as `Reacted`. Other sockets get the whole message, and only if that is crowded are
+its reactions merged.
 
 A write costs about the same whatever its size, so 200 reactions must not cause 200 writes to each socket. The held
 reactions go ahead of whatever else a socket is sent. So no frame that a client resumes from overtakes them, and they
@@ -17,7 +20,7 @@ import orjson
 from raftchat.chat.conversation.store import Reacted
 from raftchat.server.core.services.applying.applied import Slice
 from raftchat.server.core.services.applying.replica import Replica
-from raftchat.server.core.services.fanout.conversation_frames import differences
+from raftchat.server.core.services.fanout.conversation_frames import changed_frame, differences, in_crowds
 from raftchat.server.core.services.fanout.focus import Focuses
 from raftchat.server.core.services.fanout.hub import Rooms, Sink, text_frame
 from raftchat.server.core.services.visibility import Login, Visibility
@@ -38,6 +41,8 @@ class Holding(Sink, Protocol):
 
 
 class ReactionFrames:
+    """Holds reactions back, and sends them to compact sockets as `Reacted`."""
+
     def __init__(
         self,
         replica: Replica,
@@ -53,6 +58,8 @@ class ReactionFrames:
         self._sockets: dict[Holding, tuple[Rooms, Login]] = {}
         self._up_to_date: set[Holding] = set()
         self._held: list[Reacted] = []
+        self._positions: dict[int, int] = {}
+        """By the place in `_held` at which a slice begins: the last entry before that slice."""
         self._due: set[bytes] = set()
         """The rooms whose latest reactions were not yet sent to the sockets that show them."""
         self._timer: asyncio.TimerHandle | None = None
@@ -75,14 +82,18 @@ class ReactionFrames:
         for socket in list(self._sockets):
             socket.fail()
 
+    def _to_hold(self, applied: Slice) -> list[Reacted]:
+        return differences(applied)
+
     def _hold(self, applied: Slice) -> None:
-        if not self._sockets or not (reactions := differences(applied)):
+        if not self._sockets or not (reactions := self._to_hold(applied)):
             return
         for socket in self._up_to_date:
             socket.held = partial(self._take, socket, len(self._held))
         self._up_to_date.clear()
         if not self._held:
             asyncio.get_running_loop().call_later(UNSHOWN_MAX_S, self._send_all)
+        self._positions[len(self._held)] = applied.first_index - 1
         self._held += reactions
         self._due.update(reaction.changed.key for reaction in reactions)
         if self._timer is None:
@@ -103,6 +114,7 @@ class ReactionFrames:
         for socket in list(self._sockets):
             socket.write(b"")
         self._held.clear()
+        self._positions.clear()
         self._rendered.clear()
 
     def _take(self, socket: Holding, start: int) -> bytes:
@@ -118,7 +130,7 @@ class ReactionFrames:
             self._rendered.clear()
         stretch = (start, len(self._held))
         if stretch not in self._rendered:
-            self._rendered[stretch] = self._render(self._held[start:])
+            self._rendered[stretch] = self._render(start)
         rooms, login = self._sockets[socket]
         data = b""
         for key, frames in self._rendered[stretch].items():
@@ -127,13 +139,14 @@ class ReactionFrames:
                 data += frames
         return data
 
-    def _render(self, reactions: list[Reacted]) -> dict[bytes, bytes]:
-        state = self._replica.state
+    def _render(self, start: int) -> dict[bytes, bytes]:
+        """Return the frames for the held reactions from `start` on, by room."""
+        state, reactions = self._replica.state, self._held[start:]
         merged: dict[_Subject, dict[str, bool]] = {}
         for (_, message_id, key), emoji, _, name, on, _ in reactions:
-            # A private room that was removed meanwhile is hidden from nobody, so its messages must be left out here.
-            if state.may_be_live(key, message_id):
-                merged.setdefault((key, message_id, emoji), {})[name] = on
+            merged.setdefault((key, message_id, emoji), {})[name] = on
+        # A private room that was removed meanwhile is hidden from nobody, so its messages must be left out here.
+        merged = {subject: people for subject, people in merged.items() if state.may_be_live(*subject[:2])}
         frames: dict[bytes, list[bytes]] = {}
         polls = {reaction.changed.id for reaction in reactions if reaction.is_exclusive}
         for (key, message_id, emoji), added, removed in _in_sending_order(merged, polls):
@@ -141,6 +154,21 @@ class ReactionFrames:
             frame = {"RoomName": key.decode(), "Reacted": reacted, "AsOf": state.applied_index}
             frames.setdefault(key, []).append(text_frame(orjson.dumps(frame)))
         return {key: b"".join(parts) for key, parts in frames.items()}
+
+
+class CrowdFrames(ReactionFrames):
+    """Holds the reactions to crowded messages back, and sends each such message to other sockets as one `Changed`."""
+
+    def _to_hold(self, applied: Slice) -> list[Reacted]:
+        return in_crowds(differences(applied), self._replica.state.conversation)
+
+    def _render(self, start: int) -> dict[bytes, bytes]:
+        # The socket may lack messages of the latest slice, so it must resume before all that is held.
+        position, frames = self._positions[start], dict[bytes, bytes]()
+        for key, message_id in dict.fromkeys((each.changed.key, each.changed.id) for each in self._held[start:]):
+            if (message := self._replica.message_if_readable(key, message_id)) is not None:
+                frames[key] = frames.get(key, b"") + text_frame(changed_frame(key, message, position))
+        return frames
 
 
 def _in_sending_order(
