@@ -203,6 +203,7 @@ export type Answers = {
     "rooms/{}/members/{}": RoomMember;
     "rooms/{}/messages/{}": Message;
     "rooms/{}/messages/{}/urgent": UrgentAddressee[];
+    "rooms/{}/messages/{}/missing": MissingPeople;
     "rooms/{}/people": RoomPeople;
     "rooms/{}/pins": Message[];
     "rooms/{}/reminders": RoomReminder[];
@@ -319,6 +320,7 @@ export type Answers = {
     "rooms/{}/hooks": Hook;
     "rooms/{}/hooks/{}/retry": null;
     "rooms/{}/messages/{}/clicks": null;
+    "rooms/{}/messages/{}/missing/remind": Reminded;
     "rooms/{}/polls": PostedPoll;
     "rooms/{}/reminders": {
       ID: number;
@@ -1489,6 +1491,12 @@ export type MissedFrame = {
   Missed: Missed;
 };
 
+export type MissingPeople = {
+  Asked: number;
+  Missing: string[];
+  RemindedAt?: string;
+};
+
 export type MyFactors = {
   TOTP: boolean;
   Passkeys: Passkey[];
@@ -1875,6 +1883,10 @@ export type RefusedCall = {
   Call: string;
   Error: string;
   Detail: string;
+};
+
+export type Reminded = {
+  Count: number;
 };
 
 export type RemovalHeldBack = {

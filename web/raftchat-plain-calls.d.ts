@@ -1257,6 +1257,29 @@ export class PlainCalls {
   }): Promise<api.Answers["GET"]["rooms/{}/messages/{}"]>;
 
   /**
+   * Who has not confirmed a message, or not voted in a poll. `GET /rooms/{room}/messages/{id}/missing`
+   *
+   * For the message's author, the room's owners and administrators. The people who are in the room now are asked,
+   * also those who joined after the message. Bots, disabled accounts and the author are not.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  missing(room: string, id: number): Promise<api.Answers["GET"]["rooms/{}/messages/{}/missing"]>;
+  /**
+   * Who has not confirmed a message, or not voted in a poll. `GET /rooms/{room}/messages/{id}/missing`
+   *
+   * For the message's author, the room's owners and administrators. The people who are in the room now are asked,
+   * also those who joined after the message. Bots, disabled accounts and the author are not.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  missing(options: {
+    room: string;
+    /** The message's ID. */
+    id: number;
+  }): Promise<api.Answers["GET"]["rooms/{}/messages/{}/missing"]>;
+
+  /**
    * Let all nodes keep all files again. `POST /team/bucket/move-out`
    *
    * For administrators. The nodes fetch the files in the background. A cluster that only reads the bucket may do
@@ -1416,6 +1439,35 @@ export class PlainCalls {
    * For accounts. Only administrators get `Contact`, `Allowed` and `Services`.
    */
   pushSettings(): Promise<api.Answers["GET"]["team/push"]>;
+
+  /**
+   * Remind those who have not confirmed a message, or not voted in a poll. `POST
+   * /rooms/{room}/messages/{id}/missing/remind`
+   *
+   * For the message's author, the room's owners and administrators. Each gets one direct message in their
+   * language, whose `Reminder` leads to the message. That is possible once in 60 minutes for a message (409
+   * `reminded_recently`), and 10 times in 24 hours for an account (409 `reminded_too_often`). So a repeated
+   * request reminds nobody twice.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  remindMissing(room: string, id: number): Promise<api.Answers["POST"]["rooms/{}/messages/{}/missing/remind"]>;
+  /**
+   * Remind those who have not confirmed a message, or not voted in a poll. `POST
+   * /rooms/{room}/messages/{id}/missing/remind`
+   *
+   * For the message's author, the room's owners and administrators. Each gets one direct message in their
+   * language, whose `Reminder` leads to the message. That is possible once in 60 minutes for a message (409
+   * `reminded_recently`), and 10 times in 24 hours for an account (409 `reminded_too_often`). So a repeated
+   * request reminds nobody twice.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  remindMissing(options: {
+    room: string;
+    /** The message's ID. */
+    id: number;
+  }): Promise<api.Answers["POST"]["rooms/{}/messages/{}/missing/remind"]>;
 
   /**
    * Remove an account's avatar. `DELETE /users/{user}/avatar`

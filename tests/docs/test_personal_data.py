@@ -18,7 +18,7 @@ from tests.support.repository import ROOT
 ROWS = {
     "Messages": "rooms changes answers purges preview_requests link_previews bot_places built_in_calls",
     "Reactions": "conversation",
-    "Scheduled": "schedule files tickets",
+    "Scheduled": "schedule files tickets nudges",
     "Notices": "alerts directs",
     "Account": "accounts profiles status_ends factors sign_on externals grantors bots suspensions lapses openness",
     "Logins": "renewals assistants push hooks team reset_links bot_passes bot_endpoints domain_names",

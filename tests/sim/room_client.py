@@ -23,6 +23,7 @@ from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.cluster import dismissals, domain, domain_names, health, join_tokens
 from raftchat.chat.cluster.offsite import NoteOffsite
 from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.conversation.nudges import KIND_NUDGE
 from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms import sections, settings
 from raftchat.chat.rooms.direct import open_direct
@@ -39,6 +40,7 @@ from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
 from tests.support.chat.mail_commands import about_mail
+from tests.support.chat.nudge_commands import about_nudges
 from tests.support.chat.task_commands import about_tasks
 from tests.support.reference_log.log import pack
 
@@ -129,6 +131,7 @@ class RoomClient(Client):
             batch.append(self._about_a_call(state, random.choice(sessions)[0]))
         if all(node.maintenance.state.level >= 7 for node in simulation.up()):
             batch += self._about_a_task()
+            batch.append(self._about_a_nudge())
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
 
@@ -140,6 +143,15 @@ class RoomClient(Client):
         commands = about_tasks(random, state, simulation.account_client.accounts, message.room, message.index)
         self.tries.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
         return self.tries[-1:]
+
+    def _about_a_nudge(self) -> Post:
+        """Other clients post, react and delete, because they tell the checkers of it."""
+        state = self._random.choice(self._simulation.up()).maintenance.state
+        account = self._random.choice(self._simulation.account_client.accounts)
+        commands = about_nudges(self._random, state, account, self._room().encode())
+        command = self._random.choice([each for each in commands if each.kind == KIND_NUDGE])
+        self.tries.append(Post(len(self.tries) + 1, record=pack(*command)))
+        return self.tries[-1]
 
     def _about_a_call(self, state: ChatState, account: int) -> Post:
         """A call's line is numbered among the messages, so the checkers follow it like any other."""

@@ -42,6 +42,7 @@ from raftchat.chat.cluster.restart_turns import Claim, TakeTurn
 from raftchat.chat.cluster.takeovers import TakeOver
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
+from raftchat.chat.conversation.nudges import Nudge
 from raftchat.chat.files import bucket
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
@@ -194,6 +195,7 @@ def full_state() -> ChatState:
     state.suspensions.owners[GrantKind.PASSKEY, 1] = 9
     state.lapses.lapsed.add(9)
     state.openness.uninvited.add(10)
+    state.nudges.latest[1] = Nudge(b"kept", 2, 10, 1000)
     state.due_notices.add(Topic.UPGRADE)
     return state
 

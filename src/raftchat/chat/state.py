@@ -54,6 +54,7 @@ from raftchat.chat.cluster.restart_turns import RestartTurns
 from raftchat.chat.cluster.restores import Restores
 from raftchat.chat.cluster.takeovers import Takeovers
 from raftchat.chat.cluster.time_corrections import TimeCorrections
+from raftchat.chat.conversation.nudges import Nudges
 from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.errors import NewerState
@@ -195,6 +196,7 @@ class ChatState:
     tasks: Tasks
     urgent: UrgentMessages
     rung_alerts: RungAlerts
+    nudges: Nudges
     migrations: Migrations
 
     def __init__(self) -> None:

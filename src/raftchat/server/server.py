@@ -79,6 +79,7 @@ from raftchat.server.jobs.reachability.watch import Reachability
 from raftchat.server.jobs.restart_turns.keeper import TurnKeeper, TurnWatch
 from raftchat.server.jobs.timer.accounts import AccountDuties
 from raftchat.server.jobs.timer.answers import AnswerDuties
+from raftchat.server.jobs.timer.nudges import NudgeSender
 from raftchat.server.jobs.timer.tasks import TaskNotices
 from raftchat.server.jobs.timer.timer import Timer
 from raftchat.server.jobs.trash_expiry import TrashExpiry
@@ -111,6 +112,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     AccountDuties: "ending access and posting security alerts",
     TaskNotices: "posting notices about tasks",
     AnswerDuties: "ending abandoned answers",
+    NudgeSender: "reminding those who have not answered",
     LatePreviews: "adding previews of links",
     CallLines: "writing the lines of calls",
     Ringing: "ringing for urgent messages",
@@ -129,6 +131,7 @@ _WRITING_UNASKED = (
     AccountDuties,
     TaskNotices,
     AnswerDuties,
+    NudgeSender,
     LatePreviews,
     CallLines,
     Ringing,

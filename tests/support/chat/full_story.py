@@ -67,6 +67,7 @@ from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
 from tests.support.chat.identity_commands import about_externals, about_factors, about_suspensions
 from tests.support.chat.mail_commands import about_mail
+from tests.support.chat.nudge_commands import about_nudges
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 from tests.support.chat.settings import random_change
 from tests.support.chat.task_commands import about_tasks
@@ -161,6 +162,7 @@ class FullStory(Story):
         groups += [lambda: about_suspensions(random, self.state, self.account, self.by)] * 2 * (level >= 7)
         groups += [self._tasks] * 2 * (level >= 7)
         groups += [lambda: about_urgent(random, self.state, self.key)] * 3 * (level >= 7)
+        groups += [lambda: about_nudges(random, self.state, self.account, self.key)] * 2 * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)
         groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
         groups += [lambda: about_bucket(random, self.state)] * 2 * (level >= 6)

@@ -41,6 +41,7 @@ __all__ = [
     "MailedLinks",
     "MemberRights",
     "Message",
+    "MissingPeople",
     "MyMail",
     "MyThread",
     "OwnRights",
@@ -890,6 +891,25 @@ class Message(MessageMethods):
         if self.reactions:
             value["Reactions"] = [each.to_json() for each in self.reactions]
         return value
+
+
+@dataclass(frozen=True, slots=True)
+class MissingPeople:
+    asked: int = 0
+    """How many people are asked."""
+    missing: tuple[str, ...] = ()
+    """The accounts among them that have not answered, in order of name."""
+    reminded_at: datetime | None = None
+    """Only while it is too early to remind them again."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MissingPeople:
+        get: Any = value.get
+        return cls(
+            get("Asked", 0),
+            () if get("Missing") is None else tuple(value["Missing"]),
+            None if get("RemindedAt") is None else datetime.fromisoformat(value["RemindedAt"]),
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,6 +30,7 @@ from raftchat.client.generated.answers import (
     MailedLinks,
     MemberRights,
     Message,
+    MissingPeople,
     MyMail,
     MyThread,
     OwnRights,
@@ -669,6 +670,18 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.message_at(room=room, time=time))
 
+    def missing(self, room: str, message_id: int) -> MissingPeople:
+        """Who has not confirmed a message, or not voted in a poll. `GET /rooms/{room}/messages/{id}/missing`
+
+        For the message's author, the room's owners and administrators. The people who are in the room now are
+        asked, also those who joined after the message. Bots, disabled accounts and the author are not.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.missing(room=room, message_id=message_id))
+
     def move_out_of_bucket(self, *, force: bool | None = None) -> None:
         """Let all nodes keep all files again. `POST /team/bucket/move-out`
 
@@ -774,6 +787,21 @@ class SyncPlainCalls:
         For accounts. Only administrators get `Contact`, `Allowed` and `Services`.
         """
         return self._loop.run(lambda: self._client.push_settings())
+
+    def remind_missing(self, room: str, message_id: int) -> int:
+        """Remind those who have not confirmed a message, or not voted in a poll. `POST
+        /rooms/{room}/messages/{id}/missing/remind`
+
+        For the message's author, the room's owners and administrators. Each gets one direct message in their
+        language, whose `Reminder` leads to the message. That is possible once in 60 minutes for a message (409
+        `reminded_recently`), and 10 times in 24 hours for an account (409 `reminded_too_often`). So a repeated
+        request reminds nobody twice.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.remind_missing(room=room, message_id=message_id))
 
     def remove_avatar(self, user: str) -> None:
         """Remove an account's avatar. `DELETE /users/{user}/avatar`

@@ -24,6 +24,7 @@ from raftchat.chat.audit.limit import KIND_AUDIT_LIMIT
 from raftchat.chat.bots.bots import KIND_BOT
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
+from raftchat.chat.conversation.nudges import KIND_NUDGE
 from raftchat.chat.files.bucket import KIND_BUCKET
 from raftchat.chat.files.commands import KIND_PICTURE
 from raftchat.chat.hooks.commands import KIND_HOOK
@@ -61,6 +62,7 @@ _ACTS = {act: act for act in ("register", "disable", "delete", "password", "role
 _KEYS_BY_ACT = {
     KIND_RESET_LINK: {"use": "password", "create": "other", "revoke": "other"},
     KIND_TASK: {"set": "other", "remove": "other"},
+    KIND_NUDGE: {"begin": "other"},
     KIND_AUDIT_LIMIT: {"set": "other"},
     KIND_SIGN_ON: {"link": "password", "unlink": "other"},
     KIND_ASSISTANT: {"switch": "other", "consent": "other", "replayed": "revoke"},

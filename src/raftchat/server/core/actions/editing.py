@@ -96,7 +96,7 @@ async def close_poll(services: Services, writer: Writer, room: bytes, message_id
     if found is None or (poll := polls.poll_in(found.members)) is None:
         raise Problem("message_not_found", "This room has no poll with this ID.")
     require_unarchived(services, room)
-    manager = None if _is_author(services, session, found) else await _poll_manager(services, writer, room)
+    manager = None if is_author(services, session, found) else await _poll_manager(services, writer, room)
     if poll.closed == closed:
         return
     if manager:
@@ -128,7 +128,7 @@ def _editor(services: Services, writer: Writer, room: bytes) -> Session:
 
 def _require_editable(services: Services, session: Session, room: bytes, found: Message) -> None:
     require_unarchived(services, room)
-    if not _is_author(services, session, found):
+    if not is_author(services, session, found):
         raise Problem("not_author", "Only the account that posted a message may edit it.")
     if found.id in services.replica.state.answers.open:
         raise Problem("answer_open")
@@ -163,7 +163,7 @@ async def delete(services: Services, writer: Writer, room: bytes, message_id: in
     """
     session = writer.session
     found = await find_message(services, writer, room, message_id)
-    if session is not None and found is not None and _is_author(services, session, found):
+    if session is not None and found is not None and is_author(services, session, found):
         by, principal = session.account.id, None
     else:
         try:
@@ -183,7 +183,8 @@ async def delete(services: Services, writer: Writer, room: bytes, message_id: in
     await _commit(services, session, delete_message(room, message_id, by), key, principal)
 
 
-def _is_author(services: Services, session: Session, found: Message) -> bool:
+def is_author(services: Services, session: Session, found: Message) -> bool:
+    """Whether the session's account provably posted the message."""
     account = session.account
     if "Guest" in found.members:
         return False

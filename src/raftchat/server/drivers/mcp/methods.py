@@ -7,11 +7,11 @@ import orjson
 from raftchat import __version__
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.drivers.mcp import files, read_tools, write_tools
+from raftchat.server.drivers.mcp import files, missing, read_tools, write_tools
 from raftchat.server.drivers.mcp.protocol import LEGACY, META, VERSIONS, Call, Code, RpcError, object_in, quoted
 from raftchat.server.drivers.mcp.tool import Context, WithPicture
 
-TOOLS = {tool.name: tool for tool in (*read_tools.TOOLS, *files.TOOLS, *write_tools.TOOLS)}
+TOOLS = {tool.name: tool for tool in (*read_tools.TOOLS, *files.TOOLS, *missing.TOOLS, *write_tools.TOOLS)}
 _SERVER = {"name": "raft-chat", "version": __version__}
 _CAPABILITIES: Json = {"tools": {}}
 _CACHED = {"ttlMs": 3_600_000, "cacheScope": "private"}

@@ -212,6 +212,7 @@ def test_a_read_only_token_is_offered_no_tool_that_writes_and_cannot_call_one(of
         "unread_rooms",
         "tasks",
         "read_file",
+        "list_missing",
     ]
     assert office.found(token, "read_room", RoomName=NAME) == [TEXT]
     assert office.refusal(token, "post", RoomName=NAME, Message="hello").startswith("token_read_only")
