@@ -83,6 +83,7 @@ class Team:
         say(MEMBER, WORD, ReplyTo=self.first, ThreadOnly=True)
         say(MEMBER, f"@{ADMIN} {self.node.url}/#/{ROOM}/{self.first}", ReplyTo=self.first)
         ask("POST", f"/rooms/{ROOM}/polls", MEMBER, Question=WORD, Options=["ναι", "όχι"])
+        say(MEMBER, WORD, Confirm=True)
         ask("POST", f"/rooms/{ROOM}/calls", MEMBER)
         ask("POST", "/me/reminders", Message=WORD, At=later)
         ask("POST", "/me/scheduled", RoomName=ROOM, Message=WORD, At=later)
@@ -177,6 +178,8 @@ def room(walker: Walker, team: Team) -> None:
     beside_the_room(walker)
     for item in ("Edit topic", "Jump to date", "Create a poll"):
         walker.peek("#to-settings", "More…", item)
+    for button in walker.page.locator("#log .confirmation .missing").all():
+        walker.peek(button)
     walker.peek(walker.page.locator("#to-joined"))
     walker.peek("#to-settings", "Notifications")
     walker.peek("#to-settings", "Move to section", "New section")

@@ -33,6 +33,7 @@ SIGNS = {
     "mail": "#mail-page",
     "marks": "#writing-page",
     "members": "#permissions-page",
+    "confirm": "#post-menu[data-offers~=confirm]",
     "polls": "#post-menu[data-offers~=poll]",
     "push": "#pause",
     "reader": "#reader",
