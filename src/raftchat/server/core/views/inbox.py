@@ -10,6 +10,7 @@ import contextlib
 import heapq
 from bisect import bisect_left, bisect_right
 from collections.abc import Awaitable, Callable, Iterable, Iterator
+from functools import partial
 from typing import Any, NamedTuple
 
 import orjson
@@ -87,13 +88,15 @@ class Inbox:
         slices: TimeSlices,
         all_mentions: OfferMentions | None = None,
         may_have_keyword: MayHaveKeyword | None = None,
+        *,
+        only_named: bool = False,
     ) -> None:
-        """Without `all_mentions`, it has only what is unread."""
+        """Without `all_mentions`, it has only what is unread. `only_named` skips rooms' unread `@all` and keywords."""
         self._services, self._session, self._account = services, session, session.account
         self._state = services.replica.state
         self._only_unread = all_mentions is None
         self._offer_mentions = all_mentions or self._offer_unread_mentions
-        self._slices = slices
+        self._slices, self._only_named = slices, only_named
         self._keywords = keywords_of(services)
         self._may_have_keyword = may_have_keyword or (lambda *_: True)
         self._counted_threads: set[int] = set()
@@ -240,7 +243,8 @@ class Inbox:
                 continue
             keywords = bool(own.keywords) and self._may_have_keyword(account.id, key, max(read_id, added_at))
             if (keywords or unread.may_count_mention(account, key, room, read_id)) and self.hears(key):
-                candidates.offer(key, await unread.mentions(account, key, read_id, self._slices, keywords=keywords))
+                find = unread.named if self._only_named else partial(unread.mentions, keywords=keywords)
+                candidates.offer(key, await find(account, key, read_id, self._slices))
                 await self._slices.pause_if_due()
 
 
@@ -306,8 +310,8 @@ async def inbox_page(
     def hears_keywords(key: bytes) -> bool:
         return rule.hears_keywords(replica.state, session.account.id, key) and inbox.hears(key)
 
-    inbox, below = Inbox(services, session, queue, None if only_unread else offer_mentions), index + 1
-    below = below if before is None else min(below, before)
+    inbox = Inbox(services, session, queue, None if only_unread else offer_mentions, only_named=only_personal)
+    below = index + 1 if before is None else min(index + 1, before)
     takes: Callable[[Item], bool] | None = inbox.is_first_to_list if collapse else None
     if only_personal:
         takes = inbox.is_first_personal if collapse else inbox.is_personal

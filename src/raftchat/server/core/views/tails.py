@@ -71,6 +71,11 @@ class Tail:
         """In rows."""
         return _EMPTY_TAIL_ROWS + len(self.authors) + len(self.mentions) + (self.hits.size if self.hits else 0)
 
+    def named(self, name: int, after: int) -> list[int]:
+        """Return the IDs above `after` that mention this name itself, and not just everyone."""
+        rows = self.mentions[_below(self.mentions, after + 1) :]
+        return [row >> NAME_BITS for row in rows if row % (1 << NAME_BITS) == name]
+
     def put(self, message_id: int, author: int, mentioned: Iterable[int]) -> None:
         at, row = _below(self.authors, message_id), message_id << NAME_BITS
         if at < _below(self.authors, message_id + 1):

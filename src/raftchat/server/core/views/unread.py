@@ -153,6 +153,11 @@ class UnreadCounts(Feature):
         name = self.tails.number_of(account)
         return [*naming(tail, read_id, name), *unread.by_keyword] if tail and unread.mentions else []
 
+    async def named(self, account: Account, key: bytes, read_id: int, slices: TimeSlices) -> list[int]:
+        """Return those of `mentions` that list the account's name, ascending. It leaves out `@all` and keywords."""
+        unread, tail = await self._count(account, key, read_id, slices, keywords=False)
+        return tail.named(self.tails.number_of(account), read_id) if tail and unread.last_personal else []
+
 
 def _first_counted(tail: Tail, last_id: int, name: int, account: int) -> int:
     """Return the oldest message ID that an account's capped unread count includes."""

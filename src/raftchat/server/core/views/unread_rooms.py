@@ -118,7 +118,7 @@ class _UnreadRooms:
     async def _personal(self, key: bytes, after: int, last_id: int) -> list[int]:
         """Return the oldest unread IDs that ask the account in person, and one more than are shown if there is one."""
         found: list[int] = []
-        for each in sorted(set(await self._counts.mentions(self._account, key, after, self._slices, keywords=False))):
+        for each in await self._counts.named(self._account, key, after, self._slices):
             if each > last_id or len(found) > PERSONAL_MAX:
                 break
             if (item := self._inbox.item(key, each)) is not None and self._inbox.is_personal(item):

@@ -11,6 +11,7 @@ import pytest
 
 from raftchat.chat.team.groups import set_group
 from raftchat.server.core.views import unread_rooms
+from raftchat.server.core.views.inbox import Inbox
 from raftchat.server.core.views.unread_rooms import PERSONAL_MAX, THREADS_MAX
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME, Office
@@ -175,6 +176,17 @@ def test_page_looks_only_into_its_own_rooms_and_their_newest_posts(
     monkeypatch.setattr(unread_rooms, "SEARCHED_MAX", 10)
     (room,) = office.ask("GET", "/me/inbox/rooms?limit=1", office.bob).json()
     assert (room["Unread"], looked_at) == (30, list(range(last, last - 10, -1)))
+
+
+@pytest.mark.parametrize("path", ["/me/inbox/rooms", "/me/inbox?unread=true&personal=true"])
+def test_search_for_personal_messages_reads_no_mention_of_everybody(
+    office: Office, monkeypatch: pytest.MonkeyPatch, path: str
+) -> None:
+    _, asked, _ = (office.write(office.zoe, text) for text in ("@all cake", "@bob sign?", "@here more cake"))
+    read, item = [], Inbox.item
+    monkeypatch.setattr(Inbox, "item", lambda self, key, id: read.append(id) or item(self, key, id))
+    office.ask("GET", path, office.bob).raise_for_status()
+    assert set(read) == {asked}
 
 
 def test_page_of_long_messages_ends_early(tmp_path: Path) -> None:
