@@ -155,6 +155,9 @@ def beside_the_room(walker: Walker) -> None:
 def inbox(walker: Walker, team: Team) -> None:
     arrive(walker, team, ADMIN)
     walker.look("#inbox .conversation")
+    walker.click("#inbox-rooms")
+    walker.look("#inbox .unread-room")
+    walker.click("#inbox-unread")
 
 
 def sidebar(walker: Walker, team: Team) -> None:

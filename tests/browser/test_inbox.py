@@ -107,8 +107,8 @@ def test_the_inbox_lists_counts_and_marks_without_a_request_for_each_message(
 
     page.press("#to-inbox", "Enter")
     texts = page.locator("#inbox .text")
-    expect(texts).to_have_text(["@all lunch", "psst", "Who is on call?", "I am"])
-    expect(page.locator("#inbox h2")).to_have_text(["ops", "Ben", "Thread in ops"])
+    expect(texts).to_have_text(["psst", "@all lunch", "Who is on call?", "I am"])
+    expect(page.locator("#inbox h2")).to_have_text(["Ben", "ops", "Thread in ops"])
     assert_accessible(page)
     page.locator("#inbox a").first.focus()
     for key in ("ArrowDown", "ArrowDown", "Enter"):

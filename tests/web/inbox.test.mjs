@@ -5,9 +5,10 @@ import { test } from "node:test";
 
 import { badgeCount, isBold } from "../../web/frame/rooms.js";
 import { urgentCount } from "../../web/frame/tab.js";
-import { answeredUpTo, byUrgency, conversationsOf, hasSeveralAskers, leadOf } from "../../web/inbox/conversations.js";
+import { answeredUpTo, conversationsOf, hasSeveralAskers } from "../../web/inbox/conversations.js";
 import { finishAll } from "../../web/inbox/finishing.js";
 import { Listing } from "../../web/inbox/listing.js";
+import { byUrgency, leadOf } from "../../web/inbox/ranks.js";
 import { Attention, IDLE_MS } from "../../web/state/attention.js";
 import { Inbox } from "../../web/state/inbox.js";
 import { roomPage } from "../../web/state/room-pages.js";
@@ -134,14 +135,51 @@ test("the inbox's page finds a direct message behind more replies than it loads"
   const listing = new Listing({ inbox }, true);
   await listing.refresh();
   await listing.extend(10);
-  assert.deepEqual(byUrgency(conversationsOf(listing.items.values())).map(({ room }) => room), ["dm", "r"]);
+  assert.deepEqual(byUrgency(conversationsOf(listing.items.values()), "me", () => true).map(({ room }) => room), ["dm", "r"]);
 });
 
-test("an old mention comes before eleven direct conversations, and stands for its room", () => {
-  const direct = Array.from({ length: 11 }, (_, n) => ({ RoomName: `dm-${n}`, Post: ID(10 + n), Reason: "direct" }));
-  const inRoom = ["mention", "mention", "keyword"].map((Reason, n) => ({ RoomName: "r", Post: ID(3 + n), Reason }));
-  const [first, second] = byUrgency(conversationsOf([...direct, ...inRoom]));
-  assert.deepEqual([first.room, leadOf(first.items), second.room], ["r", inRoom[1], "dm-10"]);
+test("the inbox's page finds a request by name behind more @all than it loads", async () => {
+  const inbox = async ({ before, personal }) => {
+    const id = (before ?? 1000) - 1;
+    const item = { RoomName: personal ? "asked" : "cake", Post: personal ? ID(3) : mention(id), Reason: "mention", Personal: personal };
+    return { results: [item], next: personal ? null : id, index: 1000 };
+  };
+  const listing = new Listing({ inbox }, true);
+  await listing.reread(10);
+  assert.deepEqual(byUrgency(conversationsOf(listing.items.values()), "me", () => true).map(({ room }) => room), ["asked", "cake"]);
+});
+
+test("what asks the user in person comes before newer messages for a crowd", () => {
+  const kinds = {
+    urgent: ["direct", true, { Urgent: true }],
+    assigned: ["direct", true, { Message: "📋 Ben assigned a task to you.", Reminder: { ID: 1 } }],
+    name: ["mention", true, { Mentions: ["me"] }],
+    direct: ["direct", true, { Message: "✅ Ben marked a task as done.", Reminder: { ID: 1 } }],
+    group: ["mention", false, { Mentions: ["me", "cy"] }],
+    all: ["mention", false, { Mentions: ["all"], Urgent: true }],
+    keyword: ["keyword", false, { Task: { State: "done", Assignee: "me" } }],
+    reply: ["reply"],
+  };
+  const items = Object.entries(kinds).map(([RoomName, [Reason, Personal, more]], n) => ({ RoomName, Reason, Personal, Post: { ...ID(n + 3), ...more } }));
+  assert.deepEqual(byUrgency(conversationsOf(items), "me", () => true).map(({ room }) => room), Object.keys(kinds));
+  for (const [n, item] of items.entries()) assert.equal(leadOf(items.slice(n), "me").lead, item);
+});
+
+test("a request that is done no longer lifts its room's @all", () => {
+  const asked = { RoomName: "r", Post: ID(3), Reason: "mention", Personal: true, Read: true };
+  const items = [asked, { RoomName: "dm", Post: ID(4), Reason: "direct" }, { RoomName: "r", Post: mention(5), Reason: "mention" }];
+  assert.deepEqual(byUrgency(conversationsOf(items), "me", ({ Read }) => !Read).map(({ room }) => room), ["dm", "r"]);
+});
+
+test("a thread's question follows its edits, and goes when it is deleted", async () => {
+  const results = [{ Post: quiet(4), Question: ID(2) }, { Post: quiet(3) }];
+  const listing = new Listing({ inbox: async () => ({ results, index: 4 }) }, true);
+  await listing.refresh();
+  const edited = { ...ID(2), Message: "edited" };
+  assert.deepEqual([listing.questions.get(2), listing.amend(2, edited), listing.questions.get(2)], [ID(2), true, edited]);
+  listing.amend(2, null);
+  await listing.refresh();
+  assert.equal(listing.questions.size, 0);
 });
 
 const named = (n) => ({ ...ID(n, "ben"), Mentions: ["me"] });

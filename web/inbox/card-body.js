@@ -21,6 +21,15 @@ const TOPICS = ["saved", "threads", "ephemeral", "rows", "linked", "people", "pr
 /**
  * @typedef {import("./conversations.js").Item} Item
  * @typedef {import("./conversations.js").Message} Message
+ * @typedef {object} Owner The row that is open.
+ * @property {string} id Of its heading.
+ * @property {Omit<import("./conversations.js").Conversation, "key">} conversation
+ * @property {Item[]} unread
+ * @property {boolean} isWhole
+ * @property {boolean} isAnswered
+ * @property {number} lastItemID
+ * @property {number} [firstNewID] Where the new messages begin, if no items tell it.
+ * @typedef {Pick<import("./card.js").Host, "isComplete" | "say"> & { answered(last: number): unknown }} Host
  */
 
 export class CardBody {
@@ -47,20 +56,20 @@ export class CardBody {
   #cleanups;
   #drawSoon = soon(() => this.#lifetime.signal.aborted || this.#draw());
 
-  /** @param {import("../app.js").App} app @param {import("./card.js").Card} card @param {import("./card.js").Host} host */
+  /** @param {import("../app.js").App} app @param {Owner} card @param {Host} host */
   constructor(app, card, host) {
     const { room, thread, items } = card.conversation;
     this.#app = app;
     this.#card = card;
     this.#host = host;
-    this.#start = startOf(items, this.#card.unread);
-    this.#divider = this.#card.unread.length ? this.#start - 1 : null;
-    this.#openedAfter = Math.max(roomOf(app.store, room).lastID ?? 0, this.#card.lastItem.Post.ID);
-    this.#timeline = app.session.openTimeline(room, thread ? 0 : this.#card.lastItem.Post.ID, thread);
+    this.#start = card.firstNewID ?? startOf(items, card.unread);
+    this.#divider = card.firstNewID || card.unread.length ? this.#start - 1 : null;
+    this.#openedAfter = Math.max(roomOf(app.store, room).lastID ?? 0, card.lastItemID);
+    this.#timeline = app.session.openTimeline(room, thread ? 0 : card.lastItemID, thread);
     const form = element("div", {});
     this.#composer = new Composer(form, app, this.#timeline, {
       prefix: `${this.#card.id}-`,
-      answers: () => (this.#card.isWhole ? null : this.#card.lastItem.Post),
+      answers: () => (card.isWhole ? null : card.conversation.items.at(-1)?.Post),
       onSend: (/** @type {number | undefined} */ replyTo) => this.#answered(replyTo),
     });
     this.#actions = this.#messageActions();
@@ -119,8 +128,8 @@ export class CardBody {
     card.isAnswered = true;
     this.#noteSeen(this.#onScreen.takeRecords()); // A mention may have come since the last frame.
     this.#parents.push(...card.unread.map(({ Post }) => Post).filter(({ ID }) => ID === replyTo));
-    const last = card.isWhole ? card.lastItem.Post.ID : answeredUpTo(card.unread, this.#parents);
-    if (last && !this.#timeline.keepsUnread) this.#host.answered(card, last);
+    const last = card.isWhole ? card.lastItemID : answeredUpTo(card.unread, this.#parents);
+    if (last && !this.#timeline.keepsUnread) this.#host.answered(last);
   }
 
   #draw() {
@@ -129,7 +138,7 @@ export class CardBody {
     const belongs = (/** @type {Message} */ { ID, User }) => this.#card.isWhole || (ID > this.#openedAfter && User === this.#app.store.name);
     const all = messagesOf(items, window.messages, this.#start, belongs).filter(({ ID }) => ID !== thread);
     const shown = this.#isUnfolded ? all : all.slice(-SHOWN_MAX);
-    this.lastShownID = (this.#card.isWhole && all.at(-1)?.ID) || this.#card.lastItem.Post.ID;
+    this.lastShownID = (this.#card.isWhole && all.at(-1)?.ID) || this.#card.lastItemID;
     const first = thread && (window.find(thread) ?? quotes.get(thread));
     const view = () => render(this.#view(first ? [first, ...shown] : shown, all.length - shown.length), this.root);
     if (this.#log) keepingFocus(this.#log, view);
@@ -155,7 +164,14 @@ export class CardBody {
       this.#draw();
       this.#log.focus();
     };
+    const { window: loaded, history } = this.#timeline;
+    const lacksNew = loaded.hasOlder && loaded.first > (this.#card.firstNewID ?? Infinity);
+    const loadOlder = () => {
+      /** @type {any} */ (history).loadOlder();
+      this.#log.focus();
+    };
     return html`
+      ${!foldedCount && lacksNew && html`<button class="earlier" type="button" @click=${loadOlder}>${t("Show older messages")}</button>`}
       ${foldedCount > 0 && html`<button class="earlier" type="button" @click=${unfold}>
         ${tn("Show {count} earlier message", "Show {count} earlier messages", foldedCount)}</button>`}
       <div class="log ${days.every(({ start }) => start === midnight(now)) && "is-today"}" tabindex="0" role="group"

@@ -2,27 +2,24 @@
 
 import { roomIcon } from "../frame/parts.js";
 import { newText, partnerOf, roomOf, titleOf } from "../frame/rooms.js";
+import { spokenOnly } from "../room/conversation.js";
 import { isDirect } from "../state/room-settings.js";
-import { excerpt } from "../text/excerpt.js";
 import { t, tx } from "../text/i18n.js";
-import { briefText, element, fullText, permalink } from "../ui/element.js";
-import { guestTag } from "../ui/guest-tag.js";
+import { element, permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
-import { authorView } from "../ui/person-name.js";
 import { html, render } from "../ui/render.js";
-import { singleClick } from "../ui/single-click.js";
 import { CardBody } from "./card-body.js";
-import { leadOf } from "./conversations.js";
-
-const EXCERPT_MAX = 160; // characters
+import { doneButton, lineView, questionView, signView, timeView } from "./lines.js";
+import { leadOf } from "./ranks.js";
 
 /**
  * @typedef {import("./conversations.js").Conversation} Conversation
  * @typedef {import("./conversations.js").Item} Item
  * @typedef {import("./conversations.js").Message} Message
- * @typedef {object} Host The page.
+ * @typedef {object} Host The list.
  * @property {(item: Item) => boolean} isUnread
  * @property {() => boolean} isComplete No older unread items are left to load.
+ * @property {(thread: number) => Message | undefined} questionOf
  * @property {(card: Card) => void} done
  * @property {(card: Card, last: number) => void} answered Its items up to that ID are done, and the card stays.
  * @property {(text: string) => void} say
@@ -39,15 +36,13 @@ export class Card {
   #host;
   /** @type {CardBody | null} Null while it is closed. */
   #body = null;
-  /** @type {{ of?: Message, text?: string }} Parsing all rows' messages at each change of a room would be slow. */
-  #excerpt = {};
 
   /** @param {import("../app.js").App} app @param {Conversation} conversation @param {Host} host @param {boolean} isOpen */
   constructor(app, conversation, host, isOpen) {
     this.#app = app;
     this.#host = host;
     this.conversation = conversation;
-    if (isOpen) this.#body = new CardBody(app, this, host);
+    if (isOpen) this.#body = this.#newBody();
     this.#draw();
   }
 
@@ -67,9 +62,14 @@ export class Card {
     /** @type {HTMLElement | null} */ (this.root.querySelector(control))?.focus();
   }
 
+  /** @returns {CardBody} */
+  #newBody() {
+    return new CardBody(this.#app, this, { ...this.#host, answered: (last) => this.#host.answered(this, last) });
+  }
+
   #toggle() {
     this.#body?.destroy();
-    this.#body = this.#body ? null : new CardBody(this.#app, this, this.#host);
+    this.#body = this.#body ? null : this.#newBody();
     this.#draw();
     this.root.scrollIntoView({ block: "nearest" });
   }
@@ -81,15 +81,18 @@ export class Card {
   async finish(last = this.lastShownID) {
     const [{ store, inbox }, { room }, items] = [this.#app, this.conversation, this.unread.filter(({ Post }) => Post.ID <= last)];
     const { unread, some, doneID } = roomOf(store, room);
-    if (this.isWhole || (unread <= items.length && !some)) return { text: t("Marked as read."), undo: this.#markRead(last) };
-    const text = t("Done. The room stays unread.");
-    if (!items.length) return { text };
-    await inbox.markDone(room, last);
-    // The room's new record may come later than this answer. The items may have been read again meanwhile.
+    // The room's new record may come later than an answer. The items may have been read again meanwhile.
     const ids = new Set(items.map(({ Post }) => Post.ID));
     const show = (/** @type {boolean} */ Read) => {
       for (const item of this.conversation.items) if (ids.has(item.Post.ID)) item.Read = Read;
     };
+    if (this.isWhole || (unread <= items.length && !some)) {
+      const undo = this.#markRead(last);
+      return { text: t("Marked as read."), undo: undo && (() => undo().then(() => show(false))) };
+    }
+    const text = t("Done. The room stays unread.");
+    if (!items.length) return { text };
+    await inbox.markDone(room, last);
     show(true);
     return { text, undo: () => inbox.markDone(room, doneID).then(() => show(false)) };
   }
@@ -108,6 +111,14 @@ export class Card {
     return unread && (() => (thread ? threads.markUnread(room, thread, first) : session.markUnread(room, first)));
   }
 
+  get key() {
+    return this.conversation.key;
+  }
+
+  get canBeDone() {
+    return this.isAnswered || this.conversation.items.some(this.#host.isUnread);
+  }
+
   get unread() {
     return this.conversation.items.filter(this.#host.isUnread);
   }
@@ -121,10 +132,14 @@ export class Card {
   }
 
   get lastShownID() {
-    return this.#body?.lastShownID ?? this.lastItem.Post.ID;
+    return this.#body?.lastShownID ?? this.lastItemID;
   }
 
-  get lastItem() {
+  get lastItemID() {
+    return this.#lastItem.Post.ID;
+  }
+
+  get #lastItem() {
     return /** @type {Item} */ (this.conversation.items.at(-1));
   }
 
@@ -137,31 +152,27 @@ export class Card {
   #draw() {
     const { store } = this.#app;
     const [{ room, thread }, unread] = [this.conversation, this.unread];
-    const has = (/** @type {string} */ reason) => unread.some(({ Reason }) => Reason === reason);
     const title = html`<bdi>${titleOf(store, room)}</bdi>`;
-    // Translators: said of a conversation
-    const why = has("mention") ? t("mentions you") : has("keyword") && /* Translators: said of a conversation */ t("has your keyword");
-    const { Post } = leadOf(unread) ?? this.lastItem;
-    const posted = new Date(Post.PostedAt);
-    if (this.#excerpt.of !== Post) this.#excerpt = { of: Post, text: excerpt(/** @type {any} */ (Post), EXCERPT_MAX) };
+    const { lead: { Post } = this.#lastItem, sign } = leadOf(unread, store.name);
+    const question = !this.#body && this.#host.questionOf(Post.Thread ?? 0);
     const isByPartner = partnerOf(store, roomOf(store, room)) === Post.User;
     this.root.classList.toggle("is-open", this.#body !== null);
     this.root.classList.toggle("has-unread", unread.length > 0);
+    // Translators: only screen readers get <hidden>
+    const threadTitle = () => html`${icon("thread")}<span>${tx("<hidden>Thread in </hidden>{room}", { hidden: spokenOnly, room: title })}</span>`;
     render(html`<header>
-      <h2 id=${this.id}><a href=${permalink(room, (unread[0] ?? this.lastItem).Post.ID)}>
-        ${roomIcon(store, roomOf(store, room))}<span>${thread > 0 ? tx("Thread in {room}", { room: title }) : title}</span>
+      <h2 id=${this.id}><a href=${permalink(room, (unread[0] ?? this.#lastItem).Post.ID)}>
+        ${thread > 0 ? threadTitle() : html`${roomIcon(store, roomOf(store, room))}<span>${title}</span>`}
       </a></h2>
       <button class="peek" type="button" aria-expanded=${this.#body !== null} aria-describedby=${this.id} @click=${() => this.#toggle()}>
-        ${icon("down")}<span class=${this.#body ? "hidden" : "lead"}>${!isByPartner && html`<b>${guestTag(Post)}${authorView(Post)}</b> `}<bdi>${this.#excerpt.text || "…"}</bdi></span>
+        ${icon("down")}<span class=${this.#body ? "hidden" : "lead"}>${question && questionView(question)}<span>${lineView(Post, !isByPartner)}</span></span>
       </button>
       <small>
-        ${why && html`<span class="why" title=${why}>${icon(has("mention") ? "at" : "bell")}<span class="hidden">${why}</span></span>`}
+        ${sign && signView(sign)}
         ${unread.length > 0 && html`<span>${newText(unread.length, this.#mayHaveMore)}</span>`}
-        <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time>
+        ${timeView(Post)}
       </small>
-      ${(unread.length > 0 || this.isAnswered) && html`
-        <button class="done" type="button" title=${t("Mark these messages as read")} aria-describedby=${this.id}
-          @click=${singleClick(() => this.#host.done(this))}>${icon("check")}<span>${t("Done")}</span></button>`}
+      ${this.canBeDone && doneButton(this.id, () => this.#host.done(this))}
     </header>${this.#body?.root}`, this.root);
   }
 }

@@ -4,7 +4,6 @@
 // was also sent to the room can be in two.
 
 const SHOWN_WHEN_READ = 3; // items
-const REASONS = ["mention", "direct", "keyword", "reply"];
 
 /**
  * @typedef {import("../protocol.js").Message} Message
@@ -30,18 +29,6 @@ export function conversationsOf(items) {
   }
   return [...found.values()].reverse();
 }
-
-/**
- * Sorts conversations: mentions first, then direct messages, keywords and replies. Within each, the order stays.
- * @param {Conversation[]} conversations
- */
-export function byUrgency(conversations) {
-  const rankOf = (/** @type {Conversation} */ { items }) => REASONS.findIndex((reason) => items.some(({ Reason }) => Reason === reason));
-  return [...conversations].sort((a, b) => rankOf(a) - rankOf(b));
-}
-
-/** The item that stands for a closed conversation: the newest of the most urgent. @param {Item[]} unread Ascending. */
-export const leadOf = (unread) => REASONS.map((reason) => unread.findLast(({ Reason }) => Reason === reason)).find(Boolean);
 
 /** The ID at which a conversation begins on the page. @param {Item[]} items @param {Item[]} unread */
 export const startOf = (items, unread) => (unread[0] ?? items.at(-SHOWN_WHEN_READ) ?? items[0]).Post.ID;

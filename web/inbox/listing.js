@@ -10,6 +10,8 @@ const PAGES_MAX = 5; // at a time
 export class Listing {
   /** @type {Map<number, Item>} */
   items = new Map();
+  /** @type {Map<number, Item["Post"]>} The first messages of the items' threads, by their IDs. */
+  questions = new Map();
   /** @type {number | null} Where older items begin. */
   next = null;
   index = 0; // of the log, when the newest items were read; 0: never
@@ -31,12 +33,18 @@ export class Listing {
     if (!this.index) this.#add(items);
   }
 
-  /** Reads the newest items again. Throws Problem. */
-  async refresh() {
+  /** Reads the newest items, and the older ones as `extend` does. Throws Problem. @param {number} count */
+  async reread(count) {
+    await this.refresh(true);
+    await this.extend(count);
+  }
+
+  /** Reads the newest items again. Throws Problem. @param {boolean} [startsOver] `extend` then goes on right behind them. */
+  async refresh(startsOver = false) {
     const { results, next, index } = await this.#page(null);
     if (index < this.index) return;
     // More than a page has come, so the older ones no longer adjoin.
-    if (!next || next > this.index) this.next = next;
+    if (startsOver || !next || next > this.index) this.next = next;
     this.index = index;
     for (const [id, item] of this.items) {
       if (id < (next ?? 0)) continue;
@@ -59,17 +67,24 @@ export class Listing {
       this.#add(results);
       this.next = next;
     }
-    // A long thread must not hide the direct messages and mentions behind it.
-    if (this.#onlyUnread && this.next) this.#add((await this.#page(this.next, true)).results);
+    if (!this.#onlyUnread || !this.next) return;
+    // A long thread must not hide the other conversations behind it, and nothing may hide what asks the user in person.
+    this.#add((await this.#page(this.next, { collapse: true })).results);
+    for (let pages = 0, before = /** @type {number | null} */ (this.next); pages < PAGES_MAX && before; pages++) {
+      const { results, next } = await this.#page(before, { collapse: true, personal: true });
+      this.#add(results);
+      before = next;
+    }
   }
 
-  /** Returns whether it is an item. @param {number} id @param {Item["Post"] | null} message Null: it was deleted. */
+  /** Returns whether it is an item or a question. @param {number} id @param {Item["Post"] | null} message Null: it was deleted. */
   amend(id, message) {
-    const item = this.items.get(id);
+    const [item, isQuestion] = [this.items.get(id), this.questions.delete(id)];
+    if (isQuestion && message) this.questions.set(id, message);
     if (!message) this.#deleted.add(id);
     if (!message) this.items.delete(id);
     else if (item) item.Post = message;
-    return Boolean(item);
+    return isQuestion || Boolean(item);
   }
 
   /** Drops the items of rooms that the user has lost. The list may not have all rooms yet. @param {Map<string, unknown>} rooms */
@@ -78,13 +93,18 @@ export class Listing {
     for (const [id, { RoomName }] of this.items) if (this.#seenRooms.has(RoomName) && !rooms.has(RoomName)) this.items.delete(id);
   }
 
-  /** @param {number | null} before @param {boolean} [collapse] */
-  #page(before, collapse) {
-    return this.#chat.inbox({ unread: this.#onlyUnread, limit: PAGE, before, collapse });
+  /** @param {number | null} before @param {{ collapse?: boolean, personal?: boolean }} [filters] */
+  #page(before, filters) {
+    return this.#chat.inbox({ unread: this.#onlyUnread, questions: true, limit: PAGE, before, ...filters });
   }
 
   /** @param {Item[]} items */
   #add(items) {
-    for (const item of items) if (!this.#deleted.has(item.Post.ID)) this.items.set(item.Post.ID, item);
+    // Only a thread's newest item has the question, unless that is gone.
+    for (const { Post } of items) this.questions.delete(Post.Thread ?? 0);
+    for (const item of items) {
+      if (!this.#deleted.has(item.Post.ID)) this.items.set(item.Post.ID, item);
+      if (item.Question && !this.#deleted.has(item.Question.ID)) this.questions.set(item.Question.ID, item.Question);
+    }
   }
 }

@@ -3,9 +3,8 @@
 
 import { goTo, goToThread } from "../frame/parts.js";
 import { hasNews, hasUnread } from "../frame/rooms.js";
-import { isMac, letterOf } from "../ui/keys.js";
+import { letterOf } from "../ui/keys.js";
 
-export const NEXT_UNREAD_KEYS = isMac() ? "⌥J" : /* untranslated */ "Alt+J";
 const ABOVE_PX = 72; // the line "New" and the bar above it stay in view
 const PAGE_SHARE = 0.8;
 
@@ -41,7 +40,7 @@ function advance({ store, threads }, timeline, scroll) {
  * Direct messages and mentions come first, then threads, then the other rooms.
  * @param {App} app @returns {{ room: string, thread: number } | undefined}
  */
-export function nextPlace({ store, inbox, beside }) {
+function nextPlace({ store, inbox, beside }) {
   const isOpen = store.shown === "room";
   const rooms = [...store.rooms].filter(([name, room]) => room.joined && hasNews(store, name));
   const places = (/** @type {boolean} */ forUser) =>
@@ -52,7 +51,7 @@ export function nextPlace({ store, inbox, beside }) {
 }
 
 /** @param {App} app */
-export function goToNextUnread(app) {
+function goToNextUnread(app) {
   const { store, beside, find } = app;
   if (store.shown === "room") {
     if (beside.timeline && advance(app, beside.timeline, find("thread-scroll"))) return;

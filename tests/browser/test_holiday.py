@@ -1,0 +1,125 @@
+"""Back from a holiday: the inbox's order and questions, and clearing the unread rooms by keyboard and by thumb."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import BrowserContext, Locator, expect
+
+from tests.browser.looks import assert_accessible, looks_right
+from tests.browser.messages import as_ada
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import open_page, open_room
+from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import device, register
+from tests.support.nodes.posting import post_all
+from tests.support.waiting import wait_for
+
+
+class Holiday:
+    """Ada has missed a request, an @all, an answer to her question, and a decision in a thread of Bob's."""
+
+    def __init__(self, context: BrowserContext, node: Node) -> None:
+        register(node, "Bob")
+        self.page = as_ada(context.pages[0], node)
+        self.ada, self.bob = device(node, "Ada"), device(node, "Bob")
+        open_room(self.page, "elsewhere")
+        self.rows, self.titles = self.page.locator("#inbox > li"), self.page.locator("#inbox h2")
+        self.say("legal", "@Ada sign?")
+        self.say("legal", "by the way")
+        self.vendor = self.say("finance", "Which vendor?")
+        for text in ("Paylo is cheaper", "We take Paylo"):
+            self.say("finance", text, ReplyTo=self.vendor, ThreadOnly=True)
+        asked = self.ada("POST", "/rooms/ops", Message="Who is on call?").json()["ID"]
+        self.say("ops", "I am", ReplyTo=asked, ThreadOnly=True)
+        self.say("kitchen", "@all cake")
+
+    def say(self, room: str, text: str, **members: object) -> int:
+        return int(self.bob("POST", f"/rooms/{room}", Message=text, **members).json()["ID"])
+
+    def press(self, *keys: str) -> None:
+        for key in keys:
+            self.page.keyboard.press(key)
+
+    def unread(self) -> dict[str, tuple[int, int]]:
+        """Return the unread messages and mentions of each room that has some."""
+        rooms = self.ada("GET", "/me/rooms").json()
+        return {room["Name"]: (room["Unread"], room["Mentions"]) for room in rooms if room["Unread"]}
+
+    def swipe(self, row: Locator, distance_px: int) -> None:
+        box, touch = row.bounding_box(), self.page.context.new_cdp_session(self.page)
+        assert box is not None
+        for kind, x in ("touchStart", 280), ("touchMove", 280 + distance_px // 2), ("touchMove", 280 + distance_px):
+            touch.send("Input.dispatchTouchEvent", {"type": kind, "touchPoints": [{"x": x, "y": box["y"] + 20}]})
+        expect(row).to_have_attribute("data-swipe", "done" if distance_px < -150 else "begun")
+        touch.send("Input.dispatchTouchEvent", {"type": "touchEnd", "touchPoints": []})
+
+
+def test_keyboard_clears_inbox_and_rooms_and_undoes_each_step(new_context: NewContext, node: Node) -> None:
+    holiday = Holiday(new_context(), node)
+    page, before = holiday.page, holiday.unread()
+    open_page(page, "inbox")
+    expect(holiday.titles).to_have_text(["legal", "kitchen", "Thread in ops"])
+    holiday.rows.last.get_by_role("button", expanded=True).click()
+    expect(holiday.rows.last.locator(".peek")).to_have_text("Who is on call? Bob I am")
+    holiday.rows.first.get_by_role("textbox").press("e")
+    expect(holiday.rows.first.get_by_role("textbox")).to_have_value("e")
+
+    page.focus("#inbox-unread")
+    holiday.press("ArrowDown", "e", "e", "e")
+    expect(page.locator("#inbox-next")).to_be_focused()
+    wait_for("the thread is read", lambda: not holiday.ada("GET", "/me/inbox?unread=true").json())
+    wait_for("the kitchen is read", lambda: "kitchen" not in holiday.unread())
+    holiday.press("Enter")
+    expect(holiday.titles).to_have_text(["finance", "legal"])
+    expect(holiday.titles.first.locator("a")).to_be_focused()
+    expect(holiday.rows.first.locator(".line")).to_have_accessible_name("Which vendor? Bob We take Paylo 2 new replies")
+    holiday.press("Tab", "Tab", "Enter")
+    expect(holiday.rows.first.locator(".divider + .message")).to_contain_text("Paylo is cheaper")
+    assert_accessible(page)
+
+    holiday.say("legal", "after it was shown")
+    holiday.press("e", "e")
+    expect(holiday.rows.locator(".lead")).to_have_text(["Bob after it was shown"])
+    wait_for("only the later message is left", lambda: holiday.unread() == {"legal": (1, 0)})
+
+    holiday.press("z", "z")
+    expect(holiday.titles).to_have_text(["finance", "legal"])
+    expect(holiday.titles.first.locator("a")).to_be_focused()
+    wait_for("the request stays done", lambda: holiday.unread() == {"finance": (1, 0), "legal": (3, 0)})
+    holiday.press("z", "z", "Control+z")
+    expect(holiday.titles).to_have_text(["legal", "kitchen", "Thread in ops"])
+    wait_for("all is as before", lambda: holiday.unread() == before | {"legal": (3, 1)})
+
+
+@pytest.mark.sampled(group="short")
+def test_thumb_clears_rooms_by_swipe_or_button(new_context: NewContext, node: Node) -> None:
+    holiday = Holiday(new_context(viewport={"width": 390, "height": 844}, has_touch=True, is_mobile=True), node)
+    page, rooms = holiday.page, ["kitchen", "ops", "finance", "legal"]
+    open_page(page, "inbox")
+    page.tap("#inbox-rooms")
+    expect(holiday.titles).to_have_text(rooms)
+    expect(holiday.rows.last.get_by_role("link", name="mentions you Bob @Ada sign?")).to_be_visible()
+    looks_right(page)
+    holiday.swipe(holiday.rows.nth(1), -60)
+    holiday.swipe(holiday.rows.first, -200)
+    expect(holiday.titles).to_have_text(rooms[1:])
+    holiday.rows.first.get_by_role("button", name="Done").tap()
+    expect(page.locator("#inbox-note")).to_contain_text("ops was marked as read.")
+    page.get_by_role("button", name="Undo").tap()
+    expect(holiday.titles).to_have_text(rooms[1:])
+
+    holiday.bob("DELETE", f"/rooms/finance/messages/{holiday.vendor}")
+    expect(holiday.rows.nth(1)).not_to_contain_text("Which vendor?")
+    page.tap("#inbox-read")
+    expect(page.get_by_text("No unread rooms")).to_be_visible()
+    expect(page.locator("#inbox-note")).to_contain_text("3 rooms were marked as read.")
+    assert holiday.unread() == {}
+
+
+@pytest.mark.deep
+def test_request_stands_first_behind_many_pages_of_mentions_of_everybody(new_context: NewContext, node: Node) -> None:
+    holiday = Holiday(new_context(), node)
+    post_all(node, [("kitchen", "baker", "@all more cake")] * 800)
+    open_page(holiday.page, "inbox")
+    expect(holiday.titles.first).to_have_text("legal")
+    expect(holiday.rows.first).to_contain_text("@Ada sign?")

@@ -1,0 +1,73 @@
+// The order of the unread inbox: which message stands for a conversation, and which conversation comes first.
+// Does not know the document.
+
+import { t } from "../text/i18n.js";
+
+/**
+ * @typedef {import("./conversations.js").Item} Item
+ * @typedef {{ icon: string, text: string, tone?: "urgent" | "personal" }} Sign Says in a row why it is there.
+ * @typedef {{ holds: (item: Item, me: string) => unknown, sign?: Sign }} Rank
+ */
+
+const ASSIGNED_SIGN = "📋"; // as in server/jobs/timer/tasks.py
+
+/** Whether it is an open task of the user's, or the notice of one. @param {Item} item @param {string} me */
+function isOwnTask({ Post }, me) {
+  const isNotice = Post.Reminder && Post.Message.startsWith(ASSIGNED_SIGN);
+  return isNotice || (Post.Task?.State === "open" && Post.Task.Assignee === me);
+}
+
+/** @type {Sign} */
+export const BY_NAME = { icon: "at", tone: "personal", text: /* Translators: said of a conversation */ t("mentions you") };
+
+/** @type {Rank[]} The most urgent first. An item has the first rank that holds. */
+const RANKS = [
+  {
+    holds: ({ Post, Personal }) => Personal && "Urgent" in Post,
+    sign: { icon: "bell", tone: "urgent", text: t("Urgent") },
+  },
+  {
+    holds: isOwnTask,
+    sign: { icon: "list", tone: "personal", text: /* Translators: said of a conversation */ t("has a task for you") },
+  },
+  { holds: ({ Reason, Personal }) => Reason === "mention" && Personal, sign: BY_NAME },
+  { holds: ({ Reason }) => Reason === "direct" },
+  {
+    holds: ({ Reason, Post }, me) => Reason === "mention" && Post.Mentions?.includes(me),
+    sign: { icon: "users", text: /* Translators: said of a conversation */ t("mentions your group") },
+  },
+  {
+    holds: ({ Reason }) => Reason === "mention",
+    sign: { icon: "users", text: /* Translators: said of a conversation */ t("mentions everybody") },
+  },
+  {
+    holds: ({ Reason }) => Reason === "keyword",
+    sign: { icon: "bell", text: /* Translators: said of a conversation */ t("has your keyword") },
+  },
+  { holds: () => true },
+];
+
+/** The place in `RANKS` of the most urgent item; -1 without items. @param {Item[]} items @param {string} me */
+const placeOf = (items, me) => RANKS.findIndex(({ holds }) => items.some((item) => holds(item, me)));
+
+/**
+ * Sorts conversations by their most urgent unread item. Within a rank, the order stays.
+ * @param {import("./conversations.js").Conversation[]} conversations @param {string} me @param {(item: Item) => boolean} isUnread
+ */
+export function byUrgency(conversations, me, isUnread) {
+  const placed = conversations.map((conversation) => {
+    // One that has just been answered keeps its rank.
+    const unread = conversation.items.filter(isUnread);
+    return { conversation, place: placeOf(unread.length ? unread : conversation.items, me) };
+  });
+  return placed.sort((a, b) => a.place - b.place).map(({ conversation }) => conversation);
+}
+
+/**
+ * The item that stands for a closed conversation, which is the newest of the most urgent, and its rank's sign.
+ * @param {Item[]} unread Ascending. @param {string} me
+ */
+export function leadOf(unread, me) {
+  const rank = unread.length ? RANKS[placeOf(unread, me)] : null;
+  return { lead: unread.findLast((item) => rank?.holds(item, me)), sign: rank?.sign };
+}
