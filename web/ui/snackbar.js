@@ -10,16 +10,28 @@ const region = () => /** @type {HTMLElement} */ (document.getElementById("snackb
 
 export const hideSnackbar = () => render(null, region());
 
-/** @param {string} text @param {{ label: string, run(): unknown }} [action] */
+/** @param {string} text @param {{ label: string, run(): unknown, keys?: string }} [action] */
 export function snackbar(text, action) {
   const act = () => {
     hideSnackbar();
     action?.run();
   };
-  render(html`<p>${text}${action && html`<button type="button" @click=${act}>${action.label}</button>`}</p>`, region());
+  render(html`<p>${text}${action && html`<button type="button" aria-keyshortcuts=${action.keys} @click=${act}>${action.label}</button>`}</p>`, region());
   clearTimeout(timer);
   timer = setTimeout(hideSnackbar, SHOWN_MS);
 }
 
+/** Ctrl+Z undoes it too, because the keyboard is far from the button. A field keeps its own Ctrl+Z. @param {KeyboardEvent} event */
+function onKey(event) {
+  const button = /** @type {HTMLElement | null} */ (region().querySelector("[aria-keyshortcuts]"));
+  const isUndo = (event.ctrlKey || event.metaKey) && !event.shiftKey && event.key.toLowerCase() === "z";
+  if (!button || !isUndo || /** @type {Element} */ (event.target).closest("input, textarea, dialog")) return;
+  event.preventDefault();
+  button.click();
+}
+
 /** @param {string} text What was done. @param {() => unknown} undo */
-export const offerUndo = (text, undo) => snackbar(text, { label: t("Undo"), run: undo });
+export function offerUndo(text, undo) {
+  addEventListener("keydown", onKey);
+  snackbar(text, { label: t("Undo"), run: undo, keys: /* untranslated */ "Control+Z Meta+Z" });
+}
