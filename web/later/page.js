@@ -102,7 +102,7 @@ export class LaterPage {
     if (!this.#app.store.account) return html`<p class="help">${tx("<link>Log in</link> to see what you have saved, drafted or scheduled.", { link })}</p>`;
     const [{ drafts, scheduled }, { sign, none, help }] = [this.#lists, LISTS[this.#chosen.list]];
     return html`<div class="later" @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}>
-      <div class="later-tabs" role="group" aria-label=${t("Show")}>
+      <div class="tabs" role="group" aria-label=${t("Show")}>
         ${this.#tab("saved")}${this.#tab("drafts", drafts.all().length)}${this.#tab("scheduled", scheduled.items?.length, scheduled.failedCount)}
       </div>
       ${this.#lists[this.#chosen.list].view(html`<div class="empty"><span class="emblem">${icon(sign)}</span><h2>${none}</h2><p>${help}</p></div>`)}
