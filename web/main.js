@@ -38,6 +38,7 @@ import { attention } from "./state/attention.js";
 import { Engine } from "./state/engine.js";
 import { keepLoginAlive } from "./state/keep-alive.js";
 import { migrateStorage } from "./state/migration.js";
+import { mountTasks } from "./tasks/index.js";
 import { mountBrand } from "./team/brand.js";
 import { closeOverlaysOnBack } from "./ui/back.js";
 import { dropStrayClicks } from "./ui/single-click.js";
@@ -97,6 +98,7 @@ mountSearch(app);
 mountSections(app);
 mountSettings(app);
 mountSignOn(app, base, settings.SignOn);
+mountTasks(app);
 mountUrgent(app);
 mountVoice(app);
 

@@ -9,7 +9,7 @@ type Falsy = false | "" | null | undefined;
 export type MenuItems = ({ label: string; icon?: string; id?: string; place?: "top" | "header"; run(): unknown } | Falsy)[];
 
 /** A room of `store.rooms`. */
-export type Room = { topic?: string; archived?: boolean; direct: string[] | undefined; retention?: ListedRoom["Retention"] };
+export type Room = { topic?: string; archived?: boolean; openTasks?: number; direct: string[] | undefined; retention?: ListedRoom["Retention"] };
 
 /** `enter` and `leave` are called when it appears and disappears, and both when the account changes. */
 export type Page = { enter(): unknown; leave(): void; view(): unknown };

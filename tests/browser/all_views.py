@@ -79,6 +79,7 @@ class Team:
         ask("PUT", f"/rooms/{ROOM}/topic", Topic=WORD)
         ask("PUT", f"/rooms/{ROOM}/pins/{self.first}")
         ask("PUT", f"/me/saved/{ROOM}/{self.first}")
+        ask("PUT", f"/rooms/{ROOM}/messages/{self.first}/task", Assignee=ADMIN)
         ask("PUT", f"/rooms/{ROOM}/messages/{self.first}/reactions/👍", MEMBER)
         say(MEMBER, WORD, ReplyTo=self.first, ThreadOnly=True)
         say(MEMBER, f"@{ADMIN} {self.node.url}/#/{ROOM}/{self.first}", ReplyTo=self.first)
@@ -146,7 +147,7 @@ def lists_for_later(walker: Walker, team: Team) -> None:
 
 
 def beside_the_room(walker: Walker) -> None:
-    for button in walker.page.locator("#head :is(#to-pins, #to-files):not([hidden])").all():
+    for button in walker.page.locator("#head :is(#to-pins, #to-files, #to-room-tasks):not([hidden])").all():
         button.dispatch_event("click")
         walker.look("#beside")
         walker.click("#beside-close")
@@ -227,6 +228,7 @@ def messages(walker: Walker, team: Team) -> None:
     open_menu("More…")
     walker.click("Reply in room", ".replying")
     walker.click(".replying button")
+    walker.peek(f"{message} [data-act=task-assign]")
     walker.click("#log [data-act=replies]", "#beside .message")
     walker.click("#beside-close")
 

@@ -41,6 +41,7 @@ SIGNS = {
     "sections": "[id^=section-own]",
     "settings": "#profile-page",
     "sign-on": "#sign-on-page",
+    "tasks": "#to-tasks",
     "urgent": "#post-menu[data-offers~=urgent]",
     "voice": "#record",
 }

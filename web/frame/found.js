@@ -81,7 +81,7 @@ const fileView = (chat, file) => html`<span class="file-card">
   ${fileLabel(file)}
 </span>`;
 
-export function messageOption({ store, chat }, result) {
+export function messageOption({ store, chat }, result, hasPlace = true) {
   const { RoomName, Post } = result;
   const room = roomOf(store, RoomName);
   const title = html`<bdi>${room.direct ? "" : "#"}${titleOf(store, RoomName)}</bdi>`;
@@ -95,8 +95,7 @@ export function messageOption({ store, chat }, result) {
     kind: "result",
     view: html`${authorAvatar(Post)}<div>
       <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${isByProgram(Post) ? ` ${t("(bot)")}` : Post.ByAssistant && ` ${t("(via assistant)")}`} ·
-        ${isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place} ·
-        <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
+        ${hasPlace && [isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place, " · "]}<time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir=${directionOf(Post.Message)}>${snippetView(result.parts)}</p>
       ${Post.LinkPreview && html`<small><bdi>${Post.LinkPreview.Title}</bdi></small>`}
       ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map((file) => fileView(chat, file))}</div>`}

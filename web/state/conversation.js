@@ -33,6 +33,11 @@ export class Conversation {
     return this.#enqueue(room, id, () => this.#chat[on ? "save" : "unsave"]({ room, id }));
   }
 
+  // Any other change to a message. `request` must be safe to repeat.
+  change(room, id, request) {
+    return this.#enqueue(room, id, request);
+  }
+
   // The room's pinned messages, newest first. Throws Problem.
   async pins(room) {
     const path = `rooms/${encodeURIComponent(room)}/pins`;

@@ -17,6 +17,8 @@ const newRoom = () => ({
   archived: false,
   settings: {}, // all of them, by their names in the API; a boolean that is missing is false
   areSettingsLive: false, // the stream has told the three above
+  openTasks: 0,
+  areTasksLive: false, // the stream has told their number
   external: false, // an external person can read it
   isNotes: false, // a direct room of the user alone
   isNew: false, // somebody else began it lately

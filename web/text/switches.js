@@ -41,6 +41,12 @@ export const ROOM_SWITCHES = [
       off: ({ actor, of }) => tx("{actor} asked to let everyone post in the room {room}.", { actor, room: of }),
     },
   },
+  {
+    name: /* untranslated */ "TaskPerThread",
+    title: t("Tasks"),
+    label: t("Open a task for each new thread"),
+    hint: t("For questions and requests: each new message stays open until somebody marks it as done."),
+  },
 ];
 
 /** @type {Switch<import("../protocol.js").OwnSettings>[]} On the page Profile. */

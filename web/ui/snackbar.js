@@ -25,7 +25,7 @@ export function snackbar(text, action) {
 function onKey(event) {
   const button = /** @type {HTMLElement | null} */ (region().querySelector("[aria-keyshortcuts]"));
   const isUndo = (event.ctrlKey || event.metaKey) && !event.shiftKey && event.key.toLowerCase() === "z";
-  if (!button || !isUndo || /** @type {Element} */ (event.target).closest("input, textarea, dialog")) return;
+  if (!button || !isUndo || event.defaultPrevented || /** @type {Element} */ (event.target).closest("input, textarea, dialog")) return;
   event.preventDefault();
   button.click();
 }

@@ -1,0 +1,133 @@
+"""Tasks on the page: the mark, the room's list and one's own lists, for several people at once."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import Locator, Page, Route, expect
+
+from tests.browser.looks import PHONE, assert_accessible, looks_right
+from tests.browser.messages import Colleague, as_ada, choose, row
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import open_room, open_settings, show_sidebar, visit, visit_as
+from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import device, register
+from tests.support.waiting import wait_for
+
+
+def mark(message: Locator) -> Locator:
+    return message.get_by_role("group", name="Task")
+
+
+def control(message: Locator, name: str) -> Locator:
+    return mark(message).get_by_role("button", name=name)
+
+
+def listed(page: Page) -> Locator:
+    return page.locator(".task-list .result p")
+
+
+def test_a_task_is_made_assigned_done_and_removed_by_keyboard_with_undo(new_context: NewContext, node: Node) -> None:
+    ben = Colleague(node, "Ben")
+    asked = ben.say("the printer is on fire")
+    page = as_ada(new_context().pages[0], node)
+    message, header, mine = row(page, asked), page.locator("#to-room-tasks"), page.locator("#to-tasks")
+    note = page.locator("#snackbar")
+    expect(header).to_have_count(0)
+    choose(message, "Make a task")
+    expect(header).to_have_text("1 open")
+
+    control(message, "Take").press("Enter")
+    expect(control(message, "Ada")).to_be_focused()
+    expect(mine).to_have_text("Tasks 1")
+    page.keyboard.press("Enter")
+    page.get_by_role("combobox", name="Find people").fill("be")
+    assert_accessible(page)
+    page.keyboard.press("Enter")
+    expect(control(message, "Ben")).to_be_focused()
+    expect(mine).to_have_text("Tasks")
+    expect(note).to_contain_text("assigned to Ben")
+    page.keyboard.press("Control+z")
+    expect(mine).to_have_text("Tasks 1")
+
+    control(message, "Remove task").press("Enter")
+    expect(mark(message)).to_have_count(0)
+    expect(note).to_contain_text("The task was removed.")
+    page.keyboard.press("Control+z")
+    expect(control(message, "Ada")).to_be_visible()
+
+    mine.press("Enter")
+    expect(listed(page)).to_have_text(["the printer is on fire"])
+    assert_accessible(page)
+    for key in ("ArrowDown", "Tab", "Enter"):
+        page.keyboard.press(key)
+    expect(page.locator("#tasks-page")).to_contain_text("No open tasks for you")
+    page.get_by_role("button", name="Done", exact=True).press("Enter")
+    control(page.locator("#tasks-page"), "Reopen").press("Enter")
+    expect(mine).to_have_text("Tasks 1")
+    page.locator(".task-list").first.get_by_role("link").press("Enter")
+    expect(control(page.locator("#beside"), "Mark as done")).to_be_visible()
+
+
+def test_the_second_to_take_a_task_is_told_who_has_it(new_context: NewContext, node: Node) -> None:
+    ben = Colleague(node, "Ben")
+    task = f"/messages/{(asked := ben.say('who can help?'))}/task"
+    ben.do("PUT", task, State="open")
+    page, held = as_ada(new_context().pages[0], node), list[Route]()
+    page.route("**/task", lambda route: held.append(route))
+    control(row(page, asked), "Take").dblclick()
+    wait_for("Ada's request", lambda: page.title() and held)  # Playwright calls handlers only during a call.
+    ben.do("PUT", task, Assignee="Ben")
+    held[0].continue_()
+    expect(page.locator("#snackbar")).to_have_text("Ben has this task already.")
+    expect(control(row(page, asked), "Ben")).to_be_visible()
+    assert len(held) == 1
+
+
+@pytest.mark.sampled(group="medium")
+def test_a_support_room_is_switched_on_and_worked_off_on_a_phone(new_context: NewContext, node: Node) -> None:
+    register(node, "Ada", Role="admin")
+    ben = Colleague(node, "Ben")
+    ben.say("hello")
+    page = visit_as(new_context(**PHONE).pages[0], node, "Ada")
+    open_settings(page)
+    page.get_by_label("Open a task for each new thread").tap()
+    wait_for("the setting", lambda: ben.do("GET", "/settings").json().get("TaskPerThread"))
+    page.go_back()
+    first, second = ben.say("first question"), ben.say("second question")
+    expect(page.locator("#to-room-tasks")).to_have_text("2 open")
+    looks_right(page)
+
+    page.tap("#to-room-tasks")
+    expect(listed(page)).to_have_text(["second question", "first question"])
+    looks_right(page)
+    control(page.locator(f'[data-task="{first}"]'), "Mark as done").tap()
+    expect(listed(page)).to_have_text(["second question"])
+    ben.say("it is still broken", ReplyTo=first, ThreadOnly=True)
+    ben.do("DELETE", f"/messages/{second}")
+    expect(listed(page)).to_have_text(["first question"])
+
+    page.go_back()
+    page.fill("#message", "my own question")
+    page.tap("#send")
+    show_sidebar(page)
+    page.tap("#to-tasks")
+    page.get_by_role("button", name="Waiting for others 1").tap()
+    expect(listed(page)).to_have_text(["my own question"])
+    looks_right(page)
+
+
+@pytest.mark.sampled(group="short")
+def test_a_guest_and_a_reader_of_an_archive_see_a_task_but_cannot_change_it(
+    new_context: NewContext, node: Node
+) -> None:
+    register(node, "Ada", Role="admin")
+    ben = Colleague(node, "Ben")
+    asked = ben.say("a question")
+    ben.do("PUT", f"/messages/{asked}/task", Assignee="Ada")
+    guest, page = visit(new_context().pages[0], node), visit_as(new_context().pages[0], node, "Ada")
+    expect(mark(row(page, asked)).locator("button:enabled")).to_have_count(3)
+    device(node, "Ada")("PUT", "/rooms/general/settings", Archived=True)
+    for each in (guest, page):
+        open_room(each, "general")
+        expect(mark(row(each, asked))).to_contain_text("Ada")
+        expect(mark(row(each, asked)).locator("button:enabled")).to_have_count(0)

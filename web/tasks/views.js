@@ -1,0 +1,7 @@
+// All of the feature that is loaded on demand. It is one file to fetch, so the lists open wherever the mark works.
+
+import { act } from "./actions.js";
+import { TasksPage } from "./page.js";
+import { RoomTasks } from "./room-tasks.js";
+
+export { act, RoomTasks, TasksPage };
