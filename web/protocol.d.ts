@@ -202,8 +202,8 @@ export type Answers = {
     "rooms/{}/members": RoomMember[];
     "rooms/{}/members/{}": RoomMember;
     "rooms/{}/messages/{}": Message;
-    "rooms/{}/messages/{}/urgent": UrgentAddressee[];
     "rooms/{}/messages/{}/missing": MissingPeople;
+    "rooms/{}/messages/{}/urgent": UrgentAddressee[];
     "rooms/{}/people": RoomPeople;
     "rooms/{}/pins": Message[];
     "rooms/{}/reminders": RoomReminder[];

@@ -80,10 +80,10 @@ export class MissingDialog {
     const at = list?.RemindedAt;
     const note = at
       ? sentences(t("They were reminded at {time}.", { time: clockText(new Date(at)) }), t("That is possible once an hour."))
-      : t("Each of them gets a direct message that leads here.");
+      : t("Each missing person gets a direct message with a link.");
     return html`<div class="remind">
       <p class="help" id="missing-note" role="status">${note}</p>
-      <button class="yes" id="missing-remind" type="button" aria-describedby="missing-note" aria-disabled=${Boolean(at || this.#form.busy)}
+      <button class=${at ? null : "yes"} id="missing-remind" type="button" aria-describedby="missing-note" aria-disabled=${Boolean(at || this.#form.busy)}
         @click=${() => at || this.#remind(followed)}>${icon("bell")}${t("Remind them")}</button>
     </div>`;
   }

@@ -7,7 +7,7 @@ const FRESH_MS = 5 * 60_000; // no frame tells who joins or leaves a public room
 
 /** @typedef {import("../protocol.js").Message} Message */
 /** @typedef {import("../protocol.js").MissingPeople} List */
-/** @typedef {{ room: string, message: Message, shown: Message, answered: number, askedAt: number, list?: List, problem?: Error }} Followed */
+/** @typedef {{ room: string, message: Message, copies: WeakMap<Message, Message>, answered: number, askedAt: number, list?: List, problem?: Error }} Followed */
 
 /** The people who have confirmed a message, or voted in it. @param {Message} message */
 function answeredBy({ Confirm, Poll, Reactions = [] }) {
@@ -21,6 +21,8 @@ export class Missing {
   #followed = new Map();
   /** @type {Set<Followed>} */
   #due = new Set();
+  /** @type {WeakSet<Message>} The versions of messages whose answers were counted. */
+  #counted = new WeakSet();
   #fetch = coalesced(() => this.#fetchDue());
 
   /** The store's topic "missing" tells of each change. @param {Pick<import("../app.js").App, "store" | "chat">} app */
@@ -40,21 +42,21 @@ export class Missing {
    * @param {string} room @param {Message} message
    */
   follow(room, message) {
-    let followed = this.#followed.get(message.ID);
-    if (!followed) {
-      if (this.#followed.values().next().value?.room !== room) this.#forget();
-      followed = { room, message, shown: message, answered: answeredBy(message).size, askedAt: -Infinity };
-      this.#followed.set(message.ID, followed);
-    } else if (followed.message.Reactions !== message.Reactions || followed.message.Poll !== message.Poll) {
+    if (this.#followed.values().next().value?.room !== room) this.#forget();
+    const followed = this.of(message) ?? { room, message, copies: new WeakMap(), answered: 0, askedAt: -Infinity };
+    this.#followed.set(message.ID, followed);
+    // The room and the thread beside it may each have an object of their own.
+    if (!followed.copies.has(message)) followed.copies.set(message, { ...message });
+    if (!this.#counted.has(message) || followed.askedAt === -Infinity) {
+      this.#counted.add(message);
       const answered = answeredBy(message).size;
       // The list lacks somebody who had answered when it was fetched, and has taken that back.
       if (answered < followed.answered) followed.askedAt = -Infinity;
-      followed.answered = answered;
+      Object.assign(followed, { message, answered });
       queueMicrotask(() => this.#app.store.changed("missing"));
     }
-    if (followed.message !== message) Object.assign(followed, { message, shown: message });
     if (Date.now() - followed.askedAt > FRESH_MS) this.refresh(message);
-    return followed.shown;
+    return followed.copies.get(message);
   }
 
   /** @param {Pick<Message, "ID">} message */
@@ -86,7 +88,7 @@ export class Missing {
         (list) => ({ list, problem: undefined }),
         (problem) => ({ problem }),
       );
-      Object.assign(followed, result, { shown: { ...followed.message } });
+      Object.assign(followed, result, { copies: new WeakMap() });
       store.changed("rows");
       store.changed("missing");
     }
