@@ -75,8 +75,9 @@ class Unread:
         fields, post = replica.stored_fields(item.key, item.id), replica.post(item.id)
         if item.reason is Reason.REPLY or fields is None or post is None:
             return None
-        # Apart from reminders, the cluster's own messages have their own mail, or are about one that failed.
-        if sender and sender.id in self._state.directs.people.get(item.key, ()) and "Scheduled" not in fields:
+        # Apart from reminders and tasks, the cluster's own messages have their own mail, or are about one that failed.
+        is_personal = "Scheduled" in fields or "Reminder" in fields
+        if sender and sender.id in self._state.directs.people.get(item.key, ()) and not is_personal:
             return None
         if "BuiltInCall" in fields and self._has_answered(item, fields):
             return None

@@ -10,6 +10,7 @@ import asyncio
 import logging
 from collections import deque
 from enum import Enum, auto
+from http import HTTPStatus
 
 from raftchat._log import LogError
 from raftchat.chat.attention import rule
@@ -106,7 +107,7 @@ class TaskNotices:
         if not (tasks.news and services.replica.replayed and services.is_ready and services.link.leads):
             return
         self._looks.append((now_s, services.replica.applied_index))
-        while self._looks[0][0] <= now_s - UNDO_S:
+        while self._looks and self._looks[0][0] <= now_s - UNDO_S:
             _, self._settled_index = self._looks.popleft()
         for place, news in list(tasks.news.items()):
             if (
@@ -121,8 +122,13 @@ class TaskNotices:
         services, state = self._services, self._services.replica.state
         for account, notice in notices_of(state, key, id, news).items():
             sender, words = await sender_account(services), Markdown(await load_catalog_for(state, account))
-            if account in state.accounts.by_id:
-                text, link = notice_text(state, key, notice, news.by, words), {"RoomName": key.decode(), "ID": id}
-                value = encode_notice(sender, text, {"Reminder": link})
+            text, link = notice_text(state, key, notice, news.by, words), {"RoomName": key.decode(), "ID": id}
+            value = encode_notice(sender, text, {"Reminder": link})
+            try:
                 await post_once(services, {sender.id, account}, value, f"task {news.changed_at}")
+            except Problem as problem:
+                if problem.retryable or problem.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+                    raise
+                # It would be refused again, and hold up everybody else's notices.
+                log.warning("A notice about a task was refused: %s", problem.code, extra={"account": account})
         await commit_change(services, TaskNotified(id, news.changed_at).command(key))

@@ -12,6 +12,7 @@ from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.accounts.sign_on import Import
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.server.core.mail.secret import unsubscribe_code
+from raftchat.server.jobs.timer import tasks
 from tests.support.server.mail import BOB, MINUTE_S, YAN, Mailed, mailed
 from tests.support.server.team import ADMIN, NAME
 from tests.support.stand_ins.mail_server import PASSWORD
@@ -51,6 +52,16 @@ def test_unread_mentions_keywords_and_direct_messages_come_in_one_mail_after_the
         pass
     mailed.settle()
     assert not mailed.server.mails, "not even a new leader mails them again"
+
+
+@pytest.mark.slow
+def test_notice_of_an_assigned_task_is_mailed(mailed: Mailed, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(tasks, "UNDO_S", 0)
+    id = mailed.write(mailed.zoe, "the printer jams")
+    mailed.ask("PUT", f"/rooms/a/messages/{id}/task", mailed.zoe, {"Assignee": "yan"}).raise_for_status()
+    wait_for("the notice", lambda: not mailed.state.tasks.news)
+    mailed.wait(DELAY_S)
+    assert quoted(mailed.server.take(YAN)) == ["📋 zoe assigned a task in #a to you."]
 
 
 def test_mail_keeps_the_lines_and_links_of_messages_and_polls(mailed: Mailed):

@@ -9,6 +9,7 @@ from unittest.mock import patch
 
 import pytest
 
+from raftchat.server.core.http.problems import Problem
 from raftchat.server.jobs.timer import tasks
 from raftchat.server.jobs.timer.tasks import UNDO_S, TaskNotices
 from tests.support.server.tasks import ROOM, Helpdesk, running_helpdesk
@@ -64,6 +65,18 @@ def test_a_notice_is_not_repeated_by_a_leader_that_does_not_know_of_it(desk: Hel
     assert desk.state.tasks.news
     wait(desk)
     assert len(told(desk)["yan"]) == 1
+
+
+def test_a_refused_notice_does_not_hold_up_the_others(desk: Helpdesk, caplog: pytest.LogCaptureFixture) -> None:
+    for name in ("yan", "bob"):
+        desk.task(desk.zoe, desk.question(), Assignee=name)
+    with patch.object(tasks, "post_once", side_effect=[Problem("no_leader")]), pytest.raises(Problem):
+        wait(desk)
+    assert len(desk.state.tasks.news) == 2, "a failure that passes loses no notice"
+    with patch.object(tasks, "post_once", side_effect=[Problem("too_many_rooms"), None]) as post:
+        wait(desk)
+    assert (post.call_count, desk.state.tasks.news) == (2, {})
+    assert "A notice about a task was refused: too_many_rooms" in caplog.text
 
 
 def test_nobody_is_told_of_their_own_change_or_of_one_that_was_undone(desk: Helpdesk) -> None:
