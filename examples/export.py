@@ -29,6 +29,7 @@ async def describe(chat: Client, name: str) -> dict[str, Any]:
     about: dict[str, Any] = {"Topic": topic} if topic else {}
     if settings := await unless_missing(chat.room_settings(name)):
         chosen = {"Title": settings.title, "Archived": settings.archived, "Announcements": settings.announcements}
+        chosen["TaskPerThread"] = settings.task_per_thread
         about |= {member: value for member, value in chosen.items() if value}
     if members:
         is_direct = name.startswith("dm-") and all(one.role != "owner" for one in members)

@@ -833,12 +833,14 @@ export type DryRun = {
     Bytes: number;
     Removed: boolean;
     Pinned?: number;
+    OpenTasks?: number;
     ThreadStarts?: number;
     WithFiles?: number;
     SavedByYou?: number;
   }[];
   Truncated: boolean;
   Pinned?: number;
+  OpenTasks?: number;
   ThreadStarts?: number;
   WithFiles?: number;
   SavedByYou?: number;

@@ -42,7 +42,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/me/section-order"): {"Sections": [1]},
     ("put", "/me/rooms/{room}/done"): {"DoneID": 1},
     ("put", "/me/saved/{room}/{id}"): {"RemindAt": None},
-    ("put", "/rooms/{room}/messages/{id}/task"): {"Assignee": "grün"},
+    ("put", "/rooms/{room}/messages/{id}/task"): {"State": "done"},
     ("put", "/me/profile"): {"DisplayName": "grün"},
     ("put", "/me/settings"): {"TimeZone": "Europe/Berlin"},
     ("put", "/users/{user}/profile"): {"Title": "grün"},

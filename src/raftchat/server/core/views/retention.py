@@ -18,6 +18,7 @@ LISTED_MAX = 1000
 """Rooms that a dry run lists by name."""
 NOTABLE = {
     "Pinned": "Pinned messages.",
+    "OpenTasks": "Open tasks, in rooms that you can read.",
     "ThreadStarts": "First messages of threads that keep replies. A placeholder takes their place.",
     "WithFiles": "Messages with files, which go with them.",
     "SavedByYou": "Messages that you have saved. What others have saved is never told.",
@@ -68,6 +69,8 @@ def _notable(services: Services, session: Session | None, loss: RoomLoss) -> Ite
     yield "Pinned", bisect_left(state.conversation.pins(key), below)
     if session is not None and services.visibility.sees(session, key):
         yield "SavedByYou", bisect_left(state.saved.in_room(session.account.id, key), below)
+        for _ in state.tasks.rows.in_room(key, below, is_done=False):
+            yield "OpenTasks", 1
     for _ in state.files.references.messages_below(key, below, floor):
         yield "WithFiles", 1
     for root, last_reply in state.threads.last_replies(key, floor, below):

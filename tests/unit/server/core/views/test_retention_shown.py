@@ -67,6 +67,8 @@ def test_dry_run_counts_pins_files_threads_and_only_the_askers_saved_messages(fo
         assert forum.ask("PUT", f"/rooms/{NAME}/pins/{number}", forum.yan).status_code == 204
     for token, number in ((forum.zoe, ended), (forum.zoe, kept), (forum.yan, living), (forum.yan, with_file)):
         assert forum.ask("PUT", f"/me/saved/{NAME}/{number}", token).is_success
+    for number, state in ((ended, "done"), (living, "open")):
+        assert forum.ask("PUT", f"/rooms/{NAME}/messages/{number}/task", forum.yan, {"State": state}).is_success
 
     def counted(method, path, body=None):
         answer = forum.ask(method, f"/rooms/{NAME}{path}?dry_run=true", forum.zoe, body).json()
@@ -76,6 +78,6 @@ def test_dry_run_counts_pins_files_threads_and_only_the_askers_saved_messages(fo
         return counts
 
     assert counted("PUT", "/retention", {"MaxMessages": 5}) == {}
-    some = {"Pinned": 2, "WithFiles": 1, "SavedByYou": 1, "ThreadStarts": 1}
+    some = {"Pinned": 2, "WithFiles": 1, "SavedByYou": 1, "ThreadStarts": 1, "OpenTasks": 1}
     assert counted("PUT", "/retention", {"MaxMessages": 1}) == some
-    assert counted("DELETE", "") == {"Pinned": 3, "WithFiles": 1, "SavedByYou": 2}
+    assert counted("DELETE", "") == {"Pinned": 3, "WithFiles": 1, "SavedByYou": 2, "OpenTasks": 1}

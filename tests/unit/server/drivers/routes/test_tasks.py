@@ -229,6 +229,7 @@ def test_a_task_goes_with_its_message_and_forgets_a_deleted_account(desk: Helpde
     assert desk.marks("hall") == {kept: OPEN}
 
 
+@pytest.mark.slow
 def test_tasks_wait_for_feature_level_7(tmp_path: Path) -> None:
     with running(tmp_path, config=FAST, level=6) as worker:
         headers = {"Authorization": f"Bearer {member(worker, 'zoe')}"}

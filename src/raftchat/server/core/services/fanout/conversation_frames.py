@@ -64,7 +64,7 @@ class ConversationFrames:
             if first_index < changed.entry:
                 found += self._source.frames(first_index, changed.entry - 1, names, floor_of)
                 first_index = changed.entry
-            if changed.id == changed.entry:  # Its room has opened a task for it.
+            if changed.id == changed.entry == first_index <= last_index:  # Its room has opened a task for it.
                 own = self._source.frames(changed.id, changed.id, names, floor_of)
                 found += [(key, with_new_task(frame)) for key, frame in own]
                 first_index = changed.id + 1
