@@ -14,10 +14,12 @@ from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
+from raftchat.chat.rooms.access_commands import remove_member
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
 from raftchat.chat.tasks.commands import SetTask
 from raftchat.chat.team.commands import set_closed
+from raftchat.server.core.views.tasks import COUNT_MAX
 from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.tasks import ROOM, Helpdesk, running_helpdesk
@@ -124,6 +126,19 @@ def test_tasks_of_a_room_are_hidden_from_those_who_cannot_read_it(desk: Helpdesk
     assert desk.marks(NAME)[desk.message] == OPEN | {"By": "zoe"}, "it is free for the others"
     assert desk.ask("DELETE", f"/rooms/{NAME}/messages/{id}/task", desk.yan).status_code == 204
     assert id in desk.marks(NAME)
+
+
+def test_a_change_has_no_effect_if_its_writer_loses_the_room_meanwhile(desk: Helpdesk) -> None:
+    with during(desk.worker, Wait.COMMIT, remove_member(NAME.encode(), desk.account("yan"), ADMIN)):
+        problem(desk.task(desk.yan, desk.message, NAME), 404, "message_not_found", retryable=False)
+    assert desk.marks(NAME) == {}
+
+
+def test_the_numbers_of_own_tasks_stop_at_their_limit_but_a_rooms_does_not(desk: Helpdesk) -> None:
+    desk.say(ROOM, *["help"] * (COUNT_MAX + 1), user="zoe")
+    assert desk.open_count() == COUNT_MAX + 1
+    with desk.socket(desk.zoe, "?tasks=true") as socket:
+        assert next_with(socket, "MyTasks")["MyTasks"] == {"ForMe": 0, "Waiting": COUNT_MAX}
 
 
 def test_an_administrator_who_is_not_in_a_private_room_gets_no_count_of_its_tasks(desk: Helpdesk) -> None:
