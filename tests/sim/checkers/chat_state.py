@@ -84,7 +84,7 @@ class ChatStates(Checker):
                 if not is_admitted:
                     self._reached["post refused by its room"] += 1
                     rest = rest_after(model, KIND_REMOVE_ROOM if entry.key not in model.rooms else KIND_DELETE, rest)
-                if is_rich or len(model.rooms) > rooms:
+                if is_rich or len(model.rooms) > rooms or entry.key in model.room_settings.watched:
                     rest = rest_after(model, entry.kind, rest)
             else:
                 records = Keyspace(model.table, Space.ROOM_RECORD).count()
@@ -170,7 +170,7 @@ def apply_in_run(state: ChatState, entry: Entry) -> bool:
         return False
     apply_runs(state, entry.index, [run_of(entry)])
     settings = state.room_settings
-    return entry.kind != KIND_POST or entry.key not in settings.restricted or settings.admits(state, entry)
+    return entry.kind != KIND_POST or entry.key not in settings.watched or settings.admits(state, entry)
 
 
 class _Alone(NamedTuple):

@@ -10,6 +10,7 @@ from collections import deque
 from typing import Any, NamedTuple
 
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.externals import ExternalChanged
 from raftchat.chat.attention._thread_writer import ThreadWriter
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation._rows import Rows
@@ -19,6 +20,7 @@ from raftchat.chat.long_json import dumps
 from raftchat.chat.retention.policies import PolicyChanged
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS, MarkedBack, RoomCreated
 from raftchat.chat.rooms.rooms import Discarding, Replied, RichPost, RoomAppeared
+from raftchat.chat.rooms.settings import PostAdmitted
 from raftchat.chat.state import OWNERS, PARTS, ChatState
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
@@ -65,12 +67,12 @@ _CHANGED_BY = {
     KIND_REMOVE_ROOM: {"audit", *_handling(Discarding, MessagesRemoved, RoomRemoved, VacuumMessages)},
     KIND_RETENTION: {"policies", "vacuum", *_handling(PolicyChanged)},
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
-    KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost, Replied)},
+    KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost, Replied, PostAdmitted)},
     KIND_EDIT: {"changes", "files", "preview_requests"},
     KIND_PIN: {OWNERS[KIND_PIN]},
     KIND_CREATE_ROOM: {OWNERS[KIND_CREATE_ROOM], *_handling(RoomCreated, Joined)},
     KIND_REACTION: {OWNERS[KIND_REACTION], *_handling(ReactionChanged)},
-    KIND_MARKS: {OWNERS[KIND_MARKS], *_handling(MarkedBack, Joined)},
+    KIND_MARKS: {OWNERS[KIND_MARKS], *_handling(MarkedBack, Joined, ExternalChanged)},
 }
 """For the frequent kinds, so that the other parts need not be read again. Any other kind may change every part."""
 
