@@ -195,7 +195,7 @@ def full_state() -> ChatState:
     state.suspensions.owners[GrantKind.PASSKEY, 1] = 9
     state.lapses.lapsed.add(9)
     state.openness.uninvited.add(10)
-    state.nudges.latest[1] = Nudge(b"kept", 2, 10, 1000)
+    state.nudges.latest[2] = Nudge(b"kept", 3, 10, 1000)
     state.due_notices.add(Topic.UPGRADE)
     return state
 

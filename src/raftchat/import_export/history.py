@@ -159,7 +159,7 @@ class History:
         members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
         if poll := self._poll(key, message):
             members["Poll"] = poll.to_member()
-        members["Confirm"] = asks_to_confirm = message.confirm and not poll
+        members["Confirm"] = asks_to_confirm = not poll and any(copy.confirm for _, copy in copies)
         members |= self._call_line(source, key, message)
         if message.of_bot:
             members |= checked_members(message.of_bot, text, self._log.config, self._lose, _where(key, message))

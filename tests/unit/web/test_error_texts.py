@@ -25,6 +25,7 @@ UNREACHABLE = {
     "the page names the rooms first, and then consents": "has_sole_rooms",
     "only for the programs that post to a hook": "hook_suspended",
     "only for assistants": "file_not_shown",
+    "only for programs": "confirm_in_person nothing_asked",
     "only for bots": "bots_only answer_open answer_ended too_many_answers",
     "only for the senders of hooks": "channel_is_person channel_is_private",
     "only for new nodes": "join_token_unknown join_token_used join_token_expired join_token_revoked join_unreachable",

@@ -10,13 +10,13 @@ from raftchat.chat.conversation.polls import poll_in
 from raftchat.chat.rooms.settings import may_announce
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.actions.asked import Question
 from raftchat.server.core.actions.editing import is_author
 from raftchat.server.core.actions.read_access import Consistency, reach_message
 from raftchat.server.core.actions.scheduling import require_reminders
 from raftchat.server.core.actions.writers import Writer, logged_in
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_command
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.views.missing import Question
 
 declare("nothing_asked", Kind(409, False, "This message is no poll, and does not ask for confirmation."))
 declare(

@@ -19,13 +19,13 @@ from raftchat.chat.conversation.polls import poll_in
 from raftchat.chat.rooms.visibility import people_seen_by
 from raftchat.chat.schedule.commands import REMINDER_SIGN
 from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.actions.asked import Question
 from raftchat.server.core.actions.read_access import Message, stored_message
 from raftchat.server.core.actions.system_account import direct_room, encode_notice, post_once, sender_account
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, catalog_for, load_catalog_for
-from raftchat.server.core.views.missing import Question
 
 log = logging.getLogger(__name__)
 
