@@ -156,7 +156,7 @@ class _Tasks(Shape):
         name="RoomName", default=b""
     )
     waiting: Annotated[bool, Rule("Without RoomName. true: the tasks that your account waits for.")] = False
-    state: State = "open"
+    state: Annotated[State, Rule("Which of them to list.")] = "open"
     before: _Before = UNSET
     limit: _Limit = 20
 

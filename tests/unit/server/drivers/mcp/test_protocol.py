@@ -136,9 +136,20 @@ def test_tools_have_valid_schemas_and_say_whether_they_write(office: Office) -> 
     tools = office.rpc(office.yan, "tools/list").json()["result"]["tools"]
     reads = {tool["name"]: tool["annotations"]["readOnlyHint"] for tool in tools}
     readers = dict.fromkeys(
-        ("list_rooms", "read_room", "read_thread", "search", "inbox", "unread_rooms", "read_file"), True
+        (
+            "list_rooms",
+            "read_room",
+            "read_thread",
+            "search",
+            "inbox",
+            "unread_rooms",
+            "tasks",
+            "list_missing",
+            "read_file",
+        ),
+        True,
     )
-    assert reads == readers | {"post": False, "react": False}
+    assert reads == readers | {"post": False, "react": False, "set_task": False}
     for tool in tools:
         jsonschema_rs.meta.validate(tool["inputSchema"])
         jsonschema_rs.meta.validate(tool["outputSchema"])
