@@ -17,6 +17,7 @@ from raftchat.chat.accounts.accounts import Account, AccountChanged
 from raftchat.chat.accounts.namesakes import mistakable
 from raftchat.chat.accounts.profiles import ProfileChanged
 from raftchat.chat.state import ChatState
+from raftchat.languages.catalog import Catalog
 from raftchat.server.core.services.applying.applied import Slice, Stage
 from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
@@ -132,3 +133,10 @@ class Directory(Feature):
         if (version := xxhash.xxh3_64_hexdigest(self.encoded)) != self.version:
             self.version = version
             self._body.clear()
+
+
+def shown_name(services: Services, words: Catalog, account: Account) -> str:
+    """An account's name as the page shows it: its display name, and its own too if that could be somebody else's."""
+    (row,) = Directory.of(services).rows([account])
+    shown: str = row.get("DisplayName", account.name)
+    return f"{words.isolated(shown)} ({words.isolated('@' + account.name)})" if row.get("Ambiguous") else shown

@@ -17,7 +17,7 @@ from raftchat.languages.catalog import Catalog, sentences
 from raftchat.languages.choice import SOURCE
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import catalog_for
-from raftchat.server.core.views.directory import Directory
+from raftchat.server.core.views.directory import shown_name
 from raftchat.server.jobs.outgoing.request import Headers
 from raftchat.server.jobs.push import protocol
 
@@ -144,9 +144,7 @@ def _author(services: Services, words: Catalog, message_id: int, fields: Fields)
     account = services.replica.state.accounts.named(user)
     if "Guest" in fields or account is None or account.id > message_id:
         return words.t("{name} (guest)", name=user)
-    (row,) = Directory.of(services).rows([account])
-    shown = row.get("DisplayName", user)
-    name = f"{words.isolated(shown)} ({words.isolated('@' + user)})" if row.get("Ambiguous") else shown
+    name = shown_name(services, words, account)
     return words.t("{name} (via assistant)", name=name) if "ByAssistant" in fields and not account.is_bot else name
 
 

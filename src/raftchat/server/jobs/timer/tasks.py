@@ -18,12 +18,14 @@ from raftchat.chat.conversation.escaping import as_room, as_text
 from raftchat.chat.state import ChatState
 from raftchat.chat.tasks.commands import TaskNotified
 from raftchat.chat.tasks.tasks import News, may_be_assigned
+from raftchat.languages.catalog import Catalog
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
+from raftchat.server.core.views.directory import shown_name
 
 log = logging.getLogger(__name__)
 
@@ -61,8 +63,12 @@ def _hears_reply(state: ChatState, account: int, key: bytes, root: int, reply: i
     return state.threads.place(account, key, root).follows(reply) and not rule.is_muted(state, account, key)
 
 
-def notice_text(state: ChatState, key: bytes, notice: Notice, by: int, words: Markdown) -> str:
-    name = as_text(state.accounts.by_id[by].name) if by in state.accounts.by_id else words.t("Somebody")
+def notice_text(services: Services, key: bytes, notice: Notice, by: int, catalog: Catalog) -> str:
+    state, words = services.replica.state, Markdown(catalog)
+    if (account := state.accounts.by_id.get(by)) is None:
+        name = words.t("Somebody")
+    else:
+        name = words.isolated(as_text(shown_name(services, catalog, account)))
     if key in state.directs.people:
         texts = {
             Notice.ASSIGNED: words.t("{name} assigned a task to you.", name=name),
@@ -121,8 +127,8 @@ class TaskNotices:
     async def _notify(self, key: bytes, id: int, news: News) -> None:
         services, state = self._services, self._services.replica.state
         for account, notice in notices_of(state, key, id, news).items():
-            sender, words = await sender_account(services), Markdown(await load_catalog_for(state, account))
-            text, link = notice_text(state, key, notice, news.by, words), {"RoomName": key.decode(), "ID": id}
+            sender, catalog = await sender_account(services), await load_catalog_for(state, account)
+            text, link = notice_text(services, key, notice, news.by, catalog), {"RoomName": key.decode(), "ID": id}
             value = encode_notice(sender, text, {"Reminder": link})
             try:
                 await post_once(services, {sender.id, account}, value, f"task {news.changed_at}")

@@ -43,12 +43,13 @@ def told(desk: Helpdesk) -> dict[str, list[str]]:
 
 def test_the_assignee_is_told_once_and_the_asker_when_it_is_done(desk: Helpdesk) -> None:
     id = desk.question()
+    desk.ask("PUT", "/me/profile", desk.bob, {"DisplayName": "Bob *@all*"}).raise_for_status()
     desk.task(desk.bob, id, Assignee="yan")
     wait(desk, UNDO_S / 2)
     assert told(desk) == {}
     wait(desk)
     wait(desk)
-    assert told(desk) == {"yan": ["📋 bob assigned a task in #support to you."]}
+    assert told(desk) == {"yan": ["📋 `Bob *@all* (@bob)` assigned a task in #support to you."]}
     (item,) = desk.ask("GET", "/me/inbox?unread=true", desk.yan).json()
     assert (item["Reason"], item["Post"]["Reminder"]) == ("direct", {"RoomName": ROOM, "ID": id})
 
