@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import BrowserContext, Locator, expect
 
+from raftchat.client import SyncClient
 from tests.browser.looks import assert_accessible, looks_right
 from tests.browser.messages import as_ada
 from tests.support.browser.fixtures import NewContext
@@ -123,3 +124,24 @@ def test_request_stands_first_behind_many_pages_of_mentions_of_everybody(new_con
     open_page(holiday.page, "inbox")
     expect(holiday.titles.first).to_have_text("legal")
     expect(holiday.rows.first).to_contain_text("@Ada sign?")
+
+
+@pytest.mark.deep
+def test_long_thread_is_read_to_its_start_and_comes_back_whole_after_undo(new_context: NewContext, node: Node) -> None:
+    holiday = Holiday(new_context(), node)
+    page, path = holiday.page, f"/me/threads/finance?ids={holiday.vendor}"
+    holiday.ada("PUT", f"/me/threads/finance/{holiday.vendor}?back=true", ReadID=holiday.vendor)
+    with SyncClient(node.url) as chat:
+        for n in range(610):
+            chat.post("finance", f"reply {n}", user="clerk", reply_to=holiday.vendor, thread_only=True)
+    open_page(page, "inbox")
+    holiday.rows.filter(has_text="Which vendor?").get_by_role("button", name="Done").click()
+    wait_for("it is read", lambda: holiday.ada("GET", path).json()[0]["Unread"] == 0)
+    holiday.press("z")
+    wait_for("all of it is unread", lambda: holiday.ada("GET", path).json()[0]["ReadID"] == holiday.vendor)
+
+    page.click("#inbox-rooms")
+    page.get_by_role("button", name="612 new replies").click()
+    page.get_by_role("button", name="Show 52 earlier messages").click()
+    page.get_by_role("button", name="Show older messages").click()
+    expect(page.locator("#inbox .text", has_text="reply 549")).to_be_attached()

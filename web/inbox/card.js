@@ -79,7 +79,7 @@ export class Card {
    * @returns {Promise<{ text: string, undo?: () => Promise<unknown> }>} What to tell the user.
    */
   async finish(last = this.lastShownID) {
-    const [{ store, inbox }, { room }, items] = [this.#app, this.conversation, this.unread.filter(({ Post }) => Post.ID <= last)];
+    const [{ store, inbox, threads }, { room, thread }, items] = [this.#app, this.conversation, this.unread.filter(({ Post }) => Post.ID <= last)];
     const { unread, some, doneID } = roomOf(store, room);
     // The room's new record may come later than an answer. The items may have been read again meanwhile.
     const ids = new Set(items.map(({ Post }) => Post.ID));
@@ -87,7 +87,9 @@ export class Card {
       for (const item of this.conversation.items) if (ids.has(item.Post.ID)) item.Read = Read;
     };
     if (this.isWhole || (unread <= items.length && !some)) {
-      const undo = this.#markRead(last);
+      // An undo must also bring back the replies that are not loaded.
+      const readID = thread && this.#mayHaveMore ? await threads.start(room, thread) : null;
+      const undo = this.#markRead(last, readID);
       return { text: t("Marked as read."), undo: undo && (() => undo().then(() => show(false))) };
     }
     const text = t("Done. The room stays unread.");
@@ -99,13 +101,13 @@ export class Card {
 
   /**
    * Marks the room or thread as read up to an ID. Returns a function that undoes it, or undefined if nothing was unread.
-   * @param {number} last
+   * @param {number} last @param {number | null} readID The thread's mark, if its items do not tell it.
    */
-  #markRead(last) {
+  #markRead(last, readID) {
     const { store, session, threads } = this.#app;
     const { room, thread } = this.conversation;
     const [unread] = this.unread;
-    const first = thread ? unread?.Post.ID : roomOf(store, room).readID + 1;
+    const first = 1 + (thread ? readID ?? unread?.Post.ID - 1 : roomOf(store, room).readID);
     if (thread) threads.read(room, thread, last, false);
     else session.markRead(room, last);
     return unread && (() => (thread ? threads.markUnread(room, thread, first) : session.markUnread(room, first)));

@@ -23,12 +23,12 @@ export const BY_NAME = { icon: "at", tone: "personal", text: /* Translators: sai
 /** @type {Rank[]} The most urgent first. An item has the first rank that holds. */
 const RANKS = [
   {
-    holds: ({ Post, Personal }) => Personal && "Urgent" in Post,
+    holds: ({ Post, Personal }) => Personal && Post.Urgent,
     sign: { icon: "bell", tone: "urgent", text: t("Urgent") },
   },
   {
     holds: isOwnTask,
-    sign: { icon: "list", tone: "personal", text: /* Translators: said of a conversation */ t("has a task for you") },
+    sign: { icon: "task", tone: "personal", text: /* Translators: said of a conversation */ t("has a task for you") },
   },
   { holds: ({ Reason, Personal }) => Reason === "mention" && Personal, sign: BY_NAME },
   { holds: ({ Reason }) => Reason === "direct" },

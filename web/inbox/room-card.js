@@ -66,7 +66,7 @@ export class RoomCard {
       <button class="line" id="${this.#id}-${ID}" type="button" aria-expanded=${Boolean(body)} @click=${() => this.#toggle(thread)}>
         ${icon("thread")}
         <span class="lead">
-          ${Question ? questionView(Question) : html`<span class="question">${t("Thread")}</span>`}
+          ${Question ? questionView(Question) : html`<span class="question"><span>${t("Thread")}</span></span>`}
           ${LastReply && !body && html`<span>${lineView(LastReply)}</span>`}
         </span>
         <small>${tn("{count} new reply", "{count} new replies", NewReplies)}${icon(body ? "up" : "down")}</small>
