@@ -25,7 +25,7 @@ function listOf(...pages) {
     inbox: { markDone: async (...mark) => done.push(mark) },
   };
   const rooms = new UnreadRooms(app, () => {});
-  return { rooms, store, marks, done, shown: () => rooms.unread.map(({ room, shown }) => `${room} ${shown.UpTo}`) };
+  return { rooms, store, chat: app.chat, marks, done, shown: () => rooms.unread.map(({ room, shown }) => `${room} ${shown.UpTo}`) };
 }
 
 test("clearing a room marks only what its summary covered, and later messages make a new one", async () => {
@@ -64,9 +64,29 @@ test("a room whose mark is refused comes back, and its step is gone", async () =
   await rooms.read();
   await steps.take("a", Promise.resolve({ text: "Done", ...rooms.unread[0].clear() }));
   await settled();
-  marks[0].reject("no leader");
+  marks[0].reject("refused");
   await settled();
-  assert.deepEqual([shown(), failures, steps.note], [["a 9"], ["no leader"], undefined]);
+  assert.deepEqual([shown(), failures, steps.note], [["a 9"], ["refused"], undefined]);
+});
+
+test("a mark is sent again after a failed node, but not after a restore", async ({ mock }) => {
+  mock.timers.enable({ apis: ["setTimeout"] });
+  const { rooms, chat, marks, shown } = listOf([summary("a")]);
+  await rooms.read();
+  const refused = assert.rejects(rooms.unread[0].clear().confirmed);
+  const fail = async () => {
+    await settled();
+    marks.at(-1).reject({ passing: true });
+    await settled();
+    mock.timers.tick(1000);
+    await settled();
+  };
+  await fail();
+  assert.deepEqual([marks.length, shown()], [2, []]);
+  chat.epoch = 2;
+  await fail();
+  await refused;
+  assert.deepEqual([marks.length, shown()], [2, ["a 9"]]);
 });
 
 test("a room goes once it is read, muted or left elsewhere", async () => {

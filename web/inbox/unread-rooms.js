@@ -6,6 +6,8 @@
 import { isMuted } from "../frame/rooms.js";
 
 const PAGE = 20;
+const RETRY_MS = 1000;
+const RETRIES_MAX = 15; // enough for an election, and for the page to move to another node
 
 /**
  * @typedef {import("../protocol.js").Message} Message
@@ -13,6 +15,23 @@ const PAGE = 20;
  * @typedef {Omit<import("../protocol.js").ActiveThread, "LastReply"> & { LastReply?: Message }} Thread
  * @typedef {Omit<import("../protocol.js").UnreadRoom, "Threads"> & { Threads: Thread[] }} Shown
  */
+
+/**
+ * Repeats a request while it fails for a passing reason, but never for another login or for the IDs of another epoch.
+ * @template Answer @param {App} app @param {() => Promise<Answer>} send
+ */
+async function patiently({ store, chat }, send) {
+  const [account, epoch] = [store.account?.ID, chat.epoch];
+  for (let retries = 0; ; retries++) {
+    try {
+      return await send();
+    } catch (problem) {
+      if (!(/** @type {{ passing?: boolean }} */ (problem).passing) || retries === RETRIES_MAX) throw problem;
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      if (account !== store.account?.ID || epoch !== chat.epoch) throw problem;
+    }
+  }
+}
 
 export class Summary {
   /** @type {"read" | "unread" | null} The mark that is on its way to the cluster. */
@@ -61,7 +80,7 @@ export class Summary {
     const undo = async () => {
       await this.#mark("unread", () => chat.setMyRoom(room, { ReadID }, { back: true }));
       // Marking as unread has also brought back the mentions that were done in the inbox.
-      if (DoneID > ReadID) await inbox.markDone(room, DoneID);
+      if (DoneID > ReadID) await patiently(this.#app, () => inbox.markDone(room, DoneID));
     };
     return { confirmed, undo };
   }
@@ -72,7 +91,8 @@ export class Summary {
    */
   async #mark(pending, send) {
     const turn = ++this.#turn;
-    const sent = (this.#sent = this.#sent.then(send, send));
+    const sent = this.#sent.then(() => patiently(this.#app, send));
+    this.#sent = sent.catch(() => {});
     this.pending = pending;
     this.#changed();
     try {
