@@ -254,7 +254,7 @@ export class RaftChat extends Calls {
   messages(room: string, cursor?: Cursor, limit?: number): Promise<{ messages: Get["rooms/{}"]; hasOlder: boolean; hasNewer: boolean; index: number }>;
   messageAt(room: string, date: Date): Promise<Get["rooms/{}/at"]["ID"]>;
   /** Finds messages, newest first. For more, pass `next` as `before`; with `order: "oldest"`, as `after`. */
-  search(query: string, page?: PageQuery): Promise<ResultPage<"search">>;
+  search(query: string, page?: PageQuery & { notes?: boolean }): Promise<ResultPage<"search">>;
   mentions(page?: PageQuery): Promise<ResultPage<"me/mentions">>;
   pins(room: string): Promise<{ messages: Get["rooms/{}/pins"]; index: number }>;
 

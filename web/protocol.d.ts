@@ -26,6 +26,7 @@ export type Feeds = {
   conversation: {
     Changed: ChangedFrame;
     Reacted: ReactedFrame;
+    NoteVersion: NoteFrame;
     Topic: TopicFrame;
   };
   emoji: {
@@ -204,6 +205,7 @@ export type Answers = {
     "rooms/{}/messages/{}": Message;
     "rooms/{}/messages/{}/missing": MissingPeople;
     "rooms/{}/messages/{}/urgent": UrgentAddressee[];
+    "rooms/{}/note": Note;
     "rooms/{}/people": RoomPeople;
     "rooms/{}/pins": Message[];
     "rooms/{}/reminders": RoomReminder[];
@@ -373,6 +375,7 @@ export type Answers = {
     "rooms/{}/members/{}": RoomMember;
     "rooms/{}/messages/{}/reactions/{}": null;
     "rooms/{}/messages/{}/task": Task;
+    "rooms/{}/note": Note;
     "rooms/{}/people/{}": null;
     "rooms/{}/pins/{}": null;
     "rooms/{}/polls/{}": null;
@@ -937,6 +940,7 @@ export type Found = {
   Marks: number[][];
   RemindAt?: string;
   Corrections?: Record<string, string>;
+  IsNote?: boolean;
 };
 
 export type FrameProblem = {
@@ -1546,6 +1550,7 @@ export type MyRoom = {
   Closed?: boolean;
   Topic?: string;
   OpenTasks?: number;
+  NoteVersion?: number;
   Private?: boolean;
   Role?: "owner" | "member" | null;
 };
@@ -1633,6 +1638,18 @@ export type NewToken = {
 
 export type NodesFrame = {
   Nodes: string[];
+};
+
+export type Note = {
+  Text: string;
+  Version: number;
+  User?: string;
+  ChangedAt?: string;
+};
+
+export type NoteFrame = {
+  RoomName: string;
+  NoteVersion: number;
 };
 
 export type Notification = {
@@ -1974,6 +1991,7 @@ export type Room = {
   Closed?: boolean;
   Topic?: string;
   OpenTasks?: number;
+  NoteVersion?: number;
   Direct?: string[] | null;
   Private?: boolean;
   Role?: "owner" | "member" | null;

@@ -1300,6 +1300,21 @@ export class PlainCalls {
   myRights(): Promise<api.Answers["GET"]["me/rights"]>;
 
   /**
+   * The note of a room. `GET /rooms/{room}/note`
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  note(room: string): Promise<api.Answers["GET"]["rooms/{}/note"]>;
+  /**
+   * The note of a room. `GET /rooms/{room}/note`
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  note(options: {
+    room: string;
+  }): Promise<api.Answers["GET"]["rooms/{}/note"]>;
+
+  /**
    * Who is online. `GET /me/presence`
    *
    * For every account. An account is online while it has a WebSocket with `presence=true` on any node, and at
@@ -2278,6 +2293,44 @@ export class PlainCalls {
     /** Mentions and direct messages that stay unread are mailed. */
     missed: boolean;
   }): Promise<api.Answers["PUT"]["me/mail"]>;
+
+  /**
+   * Write, change or remove the note of a room. `PUT /rooms/{room}/note`
+   *
+   * For every account that may begin a message there. Changes to different lines are merged, and lines that two
+   * people add at one place are both kept. If both changed the same line, nothing is saved (409 `note_conflict`).
+   * A change that the note already has is not made again, so a request can be repeated.
+   *
+   * A note notifies nobody, and earlier versions are not kept. It outlasts retention, and ends with its room.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  setNote(room: string, text: string, options?: {
+    /** The `Text` that you read and then changed. What others have changed since is kept. */
+    base?: string;
+    /** `true`, in place of `Base`: replace the note, whatever it says now. */
+    overwrite?: boolean;
+  }): Promise<api.Answers["PUT"]["rooms/{}/note"]>;
+  /**
+   * Write, change or remove the note of a room. `PUT /rooms/{room}/note`
+   *
+   * For every account that may begin a message there. Changes to different lines are merged, and lines that two
+   * people add at one place are both kept. If both changed the same line, nothing is saved (409 `note_conflict`).
+   * A change that the note already has is not made again, so a request can be repeated.
+   *
+   * A note notifies nobody, and earlier versions are not kept. It outlasts retention, and ends with its room.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  setNote(options: {
+    room: string;
+    /** The new Markdown, at most 16,384 bytes of UTF-8. Empty: no note. */
+    text: string;
+    /** The `Text` that you read and then changed. What others have changed since is kept. */
+    base?: string;
+    /** `true`, in place of `Base`: replace the note, whatever it says now. */
+    overwrite?: boolean;
+  }): Promise<api.Answers["PUT"]["rooms/{}/note"]>;
 
   /**
    * Set the password of an account. `PUT /users/{user}/password`

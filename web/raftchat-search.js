@@ -13,6 +13,7 @@ export const searchQuery = (q, page) => ({
   }),
   ...(page.match && { match: page.match }),
   ...(page.linkTitles && { link_titles: true }),
+  ...(page.notes && { notes: true }),
   ...pageQuery(page),
 });
 

@@ -40,6 +40,7 @@ from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
 from tests.support.chat.mail_commands import about_mail
+from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
 from tests.support.chat.task_commands import about_tasks
 from tests.support.reference_log.log import pack
@@ -132,6 +133,11 @@ class RoomClient(Client):
         if all(node.maintenance.state.level >= 7 for node in simulation.up()):
             batch += self._about_a_task()
             batch.append(self._about_a_nudge())
+        if sessions and all(node.maintenance.state.level >= 7 for node in simulation.up()):
+            state, session = random.choice(simulation.up()).maintenance.state, random.choice(sessions)
+            change = random.choice(about_notes(random, state, self._room().encode(), session[0]))
+            batch.append(Post(len(self.tries) + 1, record=pack(*bind_to_session(change, *session))))
+            self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
 

@@ -103,6 +103,7 @@ const WORDINGS = {
   "remove room": ({ actor, of }) => tx("{actor} asked to delete the room {room} permanently.", { actor, room: of }),
   "remove room at end of its time in trash": ({ of }) => tx("The deleted room {room} was removed permanently, because nobody restored it.", { room: of }),
   "remove room from trash by retention": ({ of }) => tx("The deleted room {room} was removed permanently by a retention limit.", { room: of }),
+  "edit note": ({ actor, of }) => tx("{actor} asked to change the note of the room {room}.", { actor, room: of }),
   "set topic": ({ actor, of }) => tx("{actor} asked to change the topic of the room {room}.", { actor, room: of }),
   "pin message": ({ actor, last, start }) => tx("{actor} asked to pin message {number} in the room {room}.", { actor, number: last, room: start }),
   "unpin message": ({ actor, last, start }) => tx("{actor} asked to unpin message {number} in the room {room}.", { actor, number: last, room: start }),

@@ -11,7 +11,7 @@ const shared = (codes, text) => Object.fromEntries(codes.map((code) => [code, te
 const COMPLETE = {
   ...shared(["request_timeout", "incomplete_request"],
     t("The request did not reach the server in full. Check your connection, and try again.")),
-  ...shared(["lists_busy", "search_busy", "uploads_busy", "passwords_busy", "too_many_sockets"],
+  ...shared(["lists_busy", "search_busy", "uploads_busy", "passwords_busy", "too_many_sockets", "note_busy"],
     t("The server is busy. Try again in a moment.")),
   too_many_connections: t("There are too many connections from your network. Try again later."),
   raft_process_silent: t("The server did not answer in time."),
@@ -19,6 +19,8 @@ const COMPLETE = {
     t("Something went wrong on the server. An administrator can find the reason in its log.")),
   head_too_large: t("The request is too large. Clearing this site’s cookies may help."),
   key_reused: t("An earlier attempt already got through with different content. Nothing new was posted."),
+
+  note_conflict: t("Somebody has just changed this line. Check it, and try again."),
 
   code_used: t("This code was already used. Wait for the next one."),
   too_many_codes: t("Too many wrong codes. Wait, or use a recovery code or a passkey."),
@@ -144,6 +146,8 @@ const SUMMARIES = {
   not_found: t("The server could not find this."),
   ...shared(["body_too_large", "offer_too_large"],
     t("This is too large to send.")),
+  note_too_long: t("This note is too long."),
+  note_control_character: t("The note contains a character that is not allowed."),
   invalid_search: t("This search is not valid."),
   code_wrong: t("This code was not accepted."),
   passwords_off: t("You cannot use a password here. Use single sign-on."),

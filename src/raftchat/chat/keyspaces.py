@@ -56,3 +56,5 @@ class Space(IntEnum):
     TASKS_IN_ROOM = 65
     TASKS_OF_ACCOUNT = 66
     TASKS_ASSIGNED_IN_ROOM = 67
+
+    NOTE_TEXT = 96

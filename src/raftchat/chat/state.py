@@ -82,6 +82,7 @@ from raftchat.chat.rooms.direct import Directs
 from raftchat.chat.rooms.expired_rooms import ExpiredRooms
 from raftchat.chat.rooms.gaps import Gaps
 from raftchat.chat.rooms.my_rooms import MyRooms
+from raftchat.chat.rooms.notes import Notes
 from raftchat.chat.rooms.removed_rooms import RemovedRooms
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.rooms import Rooms
@@ -197,6 +198,7 @@ class ChatState:
     urgent: UrgentMessages
     rung_alerts: RungAlerts
     nudges: Nudges
+    notes: Notes
     migrations: Migrations
 
     def __init__(self) -> None:

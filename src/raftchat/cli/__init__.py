@@ -39,6 +39,7 @@ COMMANDS = {
     "key": "raftchat.cli.key",
     "mail": "raftchat.cli.mail",
     "member": "raftchat.cli.member",
+    "note": "raftchat.cli.note",
     "post": "raftchat.cli.post",
     "assistants": "raftchat.cli.assistants",
     "previews": "raftchat.cli.previews",
@@ -63,7 +64,7 @@ COMMANDS = {
 }
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
-    "Chat": ("post", "tail", "search", "room", "emoji", "previews", "calls", "rights"),
+    "Chat": ("post", "tail", "search", "note", "room", "emoji", "previews", "calls", "rights"),
     "People and programs": ("invite", "team", "user", "factor", "mail", "token", "hook", "bot", "assistants"),
     "Nodes": (
         "serve",

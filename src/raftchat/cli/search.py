@@ -43,8 +43,9 @@ EPILOG = api.example(
     show_default=True,
     help="similar also finds other forms of a word, and compounds with it. fuzzy also allows a typo.",
 )
+@click.option("--notes", is_flag=True, help="Also search the notes of rooms.")
 @api.json_array_option
-def search(url: str, query: tuple[str, ...], limit: int, match: str, as_json: bool) -> None:
+def search(url: str, query: tuple[str, ...], limit: int, match: str, notes: bool, as_json: bool) -> None:
     """Find messages, newest first.
 
     QUERY has words, "a phrase", begin*, *end, -without, from:NAME, in:ROOM, in:@NAME, mentions:me, has:file, has:link,
@@ -57,7 +58,7 @@ def search(url: str, query: tuple[str, ...], limit: int, match: str, as_json: bo
     if unknown := [word for word in query if word.startswith("--")]:
         raise click.NoSuchOption(unknown[0])
     with api.exit_on_error():
-        found = list(islice(_results(url, " ".join(query), limit, match), limit))
+        found = list(islice(_results(url, " ".join(query), limit, match, notes), limit))
     if as_json:
         click.echo(terminal.as_json(found))
     elif found:
@@ -66,8 +67,8 @@ def search(url: str, query: tuple[str, ...], limit: int, match: str, as_json: bo
         output.echo("No message matches.", err=True)
 
 
-def _results(url: str, query: str, limit: int, match: str) -> Iterator[dict[str, Any]]:
-    given = {"q": query, "limit": limit, "match": match}
+def _results(url: str, query: str, limit: int, match: str, notes: bool) -> Iterator[dict[str, Any]]:
+    given = {"q": query, "limit": limit, "match": match} | ({"notes": "true"} if notes else {})
     if not _has_own_zone(url):
         given |= {"utc_offset": time.localtime().tm_gmtoff // 60, "time_zone": _time_zone()}
     for page in api.ask_pages(api.over_http(url), f"/search?{urlencode(given, errors='replace')}"):
@@ -94,7 +95,7 @@ def _line(found: dict[str, Any]) -> str:
     post = found["Post"]
     at = datetime.fromisoformat(post["PostedAt"]).astimezone()
     author = f"(guest) {post['User']}" if post.get("Guest") else post["User"]
-    head = f"{post['ID']}  {at:%Y-%m-%d %H:%M}  #{found['RoomName']}  {author}: "
+    head = f"{'note' if found.get('IsNote') else post['ID']}  {at:%Y-%m-%d %H:%M}  #{found['RoomName']}  {author}: "
     files = "".join(f" [{file['Name']}]" for file in post.get("Files", ()))
     return terminal.as_text(head) + _excerpt(post["Message"], found["Marks"]) + terminal.as_text(files)
 

@@ -38,6 +38,7 @@ from raftchat.client.events import Event as Event
 from raftchat.client.events import Growth as Growth
 from raftchat.client.events import MarkRefused as MarkRefused
 from raftchat.client.events import MyRoom as MyRoom
+from raftchat.client.events import NoteChanged as NoteChanged
 from raftchat.client.events import PeopleChanged as PeopleChanged
 from raftchat.client.events import Presence as Presence
 from raftchat.client.events import Reacted as Reacted

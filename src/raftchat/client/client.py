@@ -82,7 +82,8 @@ class Client(
         come again. The file of another account, or of other rooms, raises ValueError.
 
         `me` adds `MyRoom` and `AccountChanged`. With `heartbeat_s`, a node that is silent three times as long is left.
-        `conversation` adds `Changed` and `TopicChanged`. `settings` adds `RoomSettings` and your `Settings`.
+        `conversation` adds `Changed`, `TopicChanged` and `NoteChanged`.
+        `settings` adds `RoomSettings` and your `Settings`.
         `presence` adds `Typing` and `Presence`, and shows you as online. `saved` adds `Saved`.
         `compact` is for large teams: most reactions come as `Reacted`, and `Stream.mark_read` works.
         `people` adds `PeopleChanged`. `threads` adds `ThreadChanged`. `inbox` adds `AllRead`.

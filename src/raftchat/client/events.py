@@ -117,6 +117,15 @@ class AccountChanged:
 
 
 @dataclass(frozen=True, slots=True)
+class NoteChanged:
+    """A room's note has changed. `Client.note` gets its text."""
+
+    room: str
+    version: int
+    """0: the note was removed."""
+
+
+@dataclass(frozen=True, slots=True)
 class TopicChanged:
     room: str
     text: str
@@ -258,6 +267,7 @@ Event = (
     | MyRoom
     | AccountChanged
     | TopicChanged
+    | NoteChanged
     | RoomSettings
     | Typing
     | Presence

@@ -21,11 +21,14 @@ class Found:
     """The parts of the text that matched: `message.text[mark]`."""
     corrections: Mapping[str, str] = field(default_factory=dict, hash=False)
     """In a fuzzy search: each word of the query that matched as a typo, and the message's word."""
+    is_note: bool = False
+    """It is the room's note. `message` has its text, its last editor, and its version as the ID."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Found:
         marks = tuple(slice(*mark) for mark in value["Marks"])
-        return cls(value["RoomName"], Message.from_json(value["Post"]), marks, value.get("Corrections", {}))
+        message = Message.from_json(value["Post"])
+        return cls(value["RoomName"], message, marks, value.get("Corrections", {}), value.get("IsNote", False))
 
 
 class SearchCalls(PlainCalls):
@@ -39,6 +42,7 @@ class SearchCalls(PlainCalls):
         oldest_first: bool = False,
         match: Literal["exact", "similar", "fuzzy"] = "exact",
         link_titles: bool = False,
+        notes: bool = False,
     ) -> AsyncIterator[Found]:
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs.
 
@@ -46,6 +50,7 @@ class SearchCalls(PlainCalls):
         Without both, they are days in the account's time zone.
         `oldest_first` turns the order around. `match="similar"` also finds other forms of the words and compounds with
         them, and `"fuzzy"` also allows a typo in each word.
+        `notes` also searches the notes of rooms.
         Nodes of 0.6.0 need `link_titles` to search the titles of link previews too.
         """
         params = {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone}
@@ -53,6 +58,8 @@ class SearchCalls(PlainCalls):
             params["match"] = match
         if link_titles:
             params["link_titles"] = "true"
+        if notes:
+            params["notes"] = "true"
         if oldest_first:
             params["order"] = "oldest"
         return self._found("/search", params, before)

@@ -32,6 +32,7 @@ from raftchat.client.events import (
     Growth,
     MarkRefused,
     MyRoom,
+    NoteChanged,
     PeopleChanged,
     Presence,
     Reacted,
@@ -351,6 +352,8 @@ class Stream:
             # The node has sent everything for this socket up to that index.
             self.position = max(self.position or 0, frame["Heartbeat"])
             return None
+        if "NoteVersion" in frame:
+            return NoteChanged(frame["RoomName"], frame["NoteVersion"])
         if "Topic" in frame:
             return TopicChanged(frame["RoomName"], frame["Topic"])
         if "Settings" in frame and "RoomName" in frame:

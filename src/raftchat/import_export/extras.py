@@ -1,4 +1,4 @@
-"""Writes an import's topics, sections, groups, emoji, settings of calls, scheduled messages and reminders."""
+"""Writes an import's topics, notes, sections, groups, emoji, settings of calls, scheduled messages and reminders."""
 
 from __future__ import annotations
 
@@ -28,6 +28,7 @@ from raftchat.import_export.history import History
 from raftchat.import_export.link_previews import add_preview_settings
 from raftchat.import_export.model import Emoji, Group, Lose, Room, Scheduled, Team
 from raftchat.import_export.new_log import NewLog
+from raftchat.import_export.notes import add_notes
 from raftchat.import_export.roster import Roster
 from raftchat.import_export.sections import add_sections
 from raftchat.import_export.settings import merged
@@ -46,6 +47,7 @@ class Extras:
         staging = self._staging
         for source, key, room in self._roster.described:
             self._add_topic(source, key, room)
+        add_notes(self._log, self._roster, self._history.links, self._lose)
         add_sections(self._log, staging, self._roster, self._lose)
         for source, group in staging.items(Group):
             if why := self._add_group(source, group):

@@ -234,6 +234,9 @@ def _described_room(line: Fields) -> Room:
     # A whole export gives each member `Joined`. A file that somebody wrote may just not care who owns a room.
     room.has_all_owners = any("Joined" in one or "Owner" in one for one in map(Fields, line.get("Members") or ()))
     room.links = own_links(room.topic)
+    if note := Fields(line.get("Note") or {}):
+        room.note, room.note_user = text(note["Text"]), text(note.get("User"))
+        room.note_ms = max(1, _ms(note["ChangedAt"])) if note.get("ChangedAt") else 0
     room.retention_by_owner = bool(line.get("RetentionByOwner"))
     room.creator, room.archived_by_creator = text(line.get("Creator")), line.get("ArchivedByCreator") is True
     return _with_settings(room, line)

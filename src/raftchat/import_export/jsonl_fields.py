@@ -25,7 +25,7 @@ _MESSAGE = (
     f" Task SavedBy FollowedBy UnfollowedBy KeepUnread Scheduled PreviewRequested Confirm Urgent Post {_OF_BOTS}"
 )
 _ROOM = (
-    "Room Kind Private Notes Topic Retention RetentionByOwner Creator ArchivedByCreator Members DeletedMembers "
+    "Room Kind Private Notes Note Topic Retention RetentionByOwner Creator ArchivedByCreator Members DeletedMembers "
     + " ".join(RoomSettings.fields())
 )
 _USED = {
@@ -35,6 +35,7 @@ _USED = {
         "Files Avatar Logo Picture": _FILE,
         "Room ReservedNames": _ROOM,
         "Members": "User Owner Joined Starred Notify ByDefault",
+        "Note": "Text User ChangedAt",
         "Hook": "ID Icon IconURL",
         "Reactions": "Emoji Users Count",
         "Reminder": "RoomName ID",

@@ -163,6 +163,10 @@ class Room:
     archived_by_creator: bool = False
     links: list[Link] = field(default_factory=list)
     """In its topic."""
+    note: str = ""
+    note_user: str = ""
+    """The name of the person who changed the note last."""
+    note_ms: int = 0
 
     @property
     def archived(self) -> bool:

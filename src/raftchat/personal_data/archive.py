@@ -56,6 +56,7 @@ def _lists(words: Catalog) -> dict[str, tuple[str, Callable[[Subject], Rows]]]:
         "messages": (words.t("Messages"), writings.messages),
         "scheduled": (words.tc("list of messages", "Scheduled"), writings.scheduled),
         "reminders": (words.t("Past reminders"), writings.past_reminders),
+        "notes": (words.t("Notes that you changed last"), writings.notes),
         "reactions": (words.t("Reactions and votes"), writings.reactions),
         "other-files": (words.t("Other files"), writings.other_files),
         "saved": (words.tc("list of messages", "Saved"), writings.saved),

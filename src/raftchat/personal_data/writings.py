@@ -1,4 +1,4 @@
-"""What an account wrote and uploaded: messages, scheduled items, reminders, reactions and files."""
+"""What an account wrote and uploaded: messages, scheduled items, reminders, notes, reactions and files."""
 
 from __future__ import annotations
 
@@ -64,6 +64,15 @@ def scheduled(subject: Subject) -> Rows:
     while (item := next(rows.of_account(subject.account.id, after), None)) is not None:
         after = item.id
         yield described(item, rows.content(item.id)) | (subject.room(item.key) if item.key else {})
+
+
+def notes(subject: Subject) -> Rows:
+    """Yield the notes that the account has changed last. Others wrote in them too, so only a reader gets the text."""
+    state = subject.state
+    for key, _ in sorted(state.notes.all()):
+        if (note := state.notes.get(key)) and note.by == subject.account.id:
+            row = subject.room(key) | {"At": time_text(note.changed_ms)}
+            yield row | {"Message": state.notes.text(key)} if subject.may_read(key) else row
 
 
 def past_reminders(subject: Subject) -> Rows:

@@ -10,6 +10,7 @@
 | `_runs.pyx`, `index_file.py` | write and read a segment's term index (docs/dev/log-format.md) |
 | `indexer.py` | keeps the indexes of a log up to date |
 | `_match.pyx`, `find.py` | search a log, newest first |
+| `notes.py` | searches the notes of rooms, which are not in the log |
 | `keyword_patterns.py`, `inflection.py` | turn a keyword into the phrases that ring for it |
 | `_phrases.pyx`, `keywords.py` | find everybody's keywords in a text |
 

@@ -13,6 +13,7 @@ import httpx2
 import pytest
 
 from raftchat.client import SyncClient
+from raftchat.server.drivers.mcp.methods import TOOLS
 from tests.support.examples import finish
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.waiting import wait_for
@@ -68,17 +69,7 @@ async def use_every_tool(nodes: Sequence[Node], token: str, mode: str, room: str
     asked = nodes[0].must_post(room, f"@zoe, is {room} ready?")
     async with assistant(nodes, token, mode) as client:
         listed = [tool.name for tool in (await client.list_tools()).tools]
-        assert listed == [
-            "list_rooms",
-            "read_room",
-            "read_thread",
-            "search",
-            "inbox",
-            "unread_rooms",
-            "read_file",
-            "post",
-            "react",
-        ]
+        assert listed == list(TOOLS)
         assert (await call(client, "list_rooms", Prefix=room))["Rooms"][0]["Mentions"] == 1
         assert (await call(client, "inbox", Unread=True))["Messages"][0]["ID"] == asked
         wish = {"RoomName": room, "Message": "Yes, grün", "ReplyTo": asked, "Key": room}
@@ -138,10 +129,8 @@ def test_the_example_prints_the_inbox_and_reacts(node: Node, tmp_path: Path) -> 
     token_file = tmp_path / "assistant.token"
     token_file.write_text(f"{read_only}\n")  # as `token create --out` writes it
     told = finish("assistant.py", "--url", node.url, RAFTCHAT_TOKEN_FILE=str(token_file)).stdout
-    assert (
-        told
-        == "Tools: list_rooms read_room read_thread search inbox unread_rooms read_file\n[ops] tester: @zoe, look\n"
-    )
+    readers = " ".join(name for name, tool in TOOLS.items() if not tool.writes)
+    assert told == f"Tools: {readers}\n[ops] tester: @zoe, look\n"
     reacting = ("assistant.py", "--url", node.url, "--react", "eyes")
     assert "token_read_only" in finish(*reacting, code=1, RAFTCHAT_TOKEN=read_only).stderr
     refusal = finish(*reacting, code=1, RAFTCHAT_TOKEN="wrong").stderr

@@ -24,11 +24,12 @@ pytestmark = pytest.mark.deep
 
 GRACE_S = 5
 DEADLINE_S = 24 * GRACE_S + 6 * 60
-KEPT = {"keptword", "kepttopic", "keptfile"}
+KEPT = {"keptword", "kepttopic", "keptfile", "keptroomnote"}
 REMOVED = {
     *("deletedword", "editedword", "draftword", "roomword", "roomtopic", "roomfile", "roombytes", "deletedfirst"),
     *("expiredword", "deletedexpired", "oldtopic", "deletedfile", "deletedbytes", "tokenlabel", "hookname", "🦓"),
     *("uploadname", "uploadbytes", "oldstatus", "leavername", "scheduledword", "noteword"),
+    *("oldroomnote", "doomednote"),
 }
 
 
@@ -72,6 +73,8 @@ def store_and_remove(cluster: Cluster) -> None:
     kept = say("general", "keptword")
     attach("general", "kept")
     do("PUT", "/rooms/general/topic", {"Topic": "oldtopic"})
+    do("PUT", "/rooms/general/note", {"Text": "oldroomnote", "Base": ""})
+    do("PUT", "/rooms/doomed/note", {"Text": "doomednote", "Base": ""})
     do("PUT", "/rooms/doomed/topic", {"Topic": "roomtopic"})
     do("PUT", f"{kept}/reactions/{quote('🦓')}")
     do("POST", "/me/tokens", {"Label": "tokenlabel"}, leaving)
@@ -99,6 +102,7 @@ def store_and_remove(cluster: Cluster) -> None:
     do("PATCH", edited, {"Message": "final"})
     do("PUT", "/me/profile", {"Status": ""})
     do("PUT", "/rooms/general/topic", {"Topic": "kepttopic"})
+    do("PUT", "/rooms/general/note", {"Text": "keptroomnote", "Overwrite": True})
     do("PUT", "/rooms/short/retention", {"MaxMessages": 1})
 
 

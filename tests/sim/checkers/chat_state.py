@@ -117,7 +117,7 @@ class ChatStates(Checker):
             self._reached["room created"] += 1
 
     def _check_social(self) -> None:
-        """A direct room holds exactly its people, unless it was removed. No topic outlives its room."""
+        """A direct room holds exactly its people, unless it was removed. No topic or note outlives its room."""
         model = self._model
         for key, people in model.directs.people.items():
             members = model.access.rooms[key].members.keys()
@@ -126,6 +126,10 @@ class ChatStates(Checker):
         for key in model.topics.changed_after(0):
             self.require(model.is_listed(key) and self._readers(key) != {}, f"the topic of {key!r} remains")
             self._reached["topic checked"] += 1
+        for key, note in model.notes.all():
+            self.require(model.is_listed(key), f"the note of {key!r} remains")
+            self.require(len(model.notes.text(key).encode()) == note.size_bytes, f"the note of {key!r} is not whole")
+            self._reached["note checked"] += 1
 
     def _count(self, entry: Entry) -> None:
         """How rare what it does is, is for the coverage to say."""

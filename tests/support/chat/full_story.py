@@ -67,6 +67,7 @@ from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
 from tests.support.chat.identity_commands import about_externals, about_factors, about_suspensions
 from tests.support.chat.mail_commands import about_mail
+from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 from tests.support.chat.settings import random_change
@@ -163,6 +164,7 @@ class FullStory(Story):
         groups += [self._tasks] * 2 * (level >= 7)
         groups += [lambda: about_urgent(random, self.state, self.key)] * 3 * (level >= 7)
         groups += [lambda: about_nudges(random, self.state, self.account, self.key)] * 2 * (level >= 7)
+        groups += [lambda: about_notes(random, self.state, self.key, self.account)] * 2 * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)
         groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
         groups += [lambda: about_bucket(random, self.state)] * 2 * (level >= 6)
@@ -210,6 +212,7 @@ class FullStory(Story):
             *grouped,
             *filter(state.sections.of, state.accounts.by_id),
             *state.externals.rooms,
+            *(note.by for _, note in state.notes.all() if note.by),
             *state.factors.by_account,
             *state.mailboxes.by_account,
             *(id for line in state.built_in_calls.lines.values() for id in line.accounts),

@@ -35,6 +35,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.direct import new_key, open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
+from raftchat.chat.rooms.notes import SetNote
 from raftchat.chat.rooms.sections import MoveRoom
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import TrashRoom
@@ -218,6 +219,7 @@ class RandomTeam(Team):
         self.attempt(MoveRoom(id, f"section {len(room) % 2}").command(room))
 
     def _set_up(self, name, id, room):
+        self.attempt(SetNote(f"note {self.last_index}", self.state.notes.last_change(room), by=id).command(room))
         by_owner = room in self.state.access.rooms
         commands = [
             ChangeSettings(archived=True).command(room),

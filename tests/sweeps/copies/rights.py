@@ -117,6 +117,8 @@ class _Visitor:
         yield from (right("sees a member of", room, (one["User"], one["Role"])) for one in self._get(f"{path}/members"))
         yield from (right("sees somebody in", room, name) for name in self._get(f"{path}/people", "Users"))
         yield from (right("sees a hook of", room, hook["Label"]) for hook in self._get(f"{path}/hooks"))
+        if note := self._get(f"{path}/note"):
+            yield right("reads the note of", room, (note["Text"], note.get("User")))
         yield right("sees the retention of", room, str(self._get(f"{path}/retention")))
 
     def _messages(self, room):

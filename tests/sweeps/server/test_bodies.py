@@ -93,6 +93,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/team/certificates/replace"): {"Revoke": False},
     ("post", "/direct"): {"Users": ["zoe"]},
     ("put", "/rooms/{room}/settings"): {"Title": "grün", "Archived": False, "Announcements": False},
+    ("put", "/rooms/{room}/note"): {"Text": "grün", "Base": ""},
     ("put", "/rooms/{room}/topic"): {"Topic": "grün"},
     ("post", "/me/notifications"): {"RoomName": "a", "ID": 1},
     ("post", "/rooms/{room}/hooks"): {"Label": "grün"},

@@ -129,6 +129,7 @@ NO_SETTINGS = {
     "PUT /rooms/{room}": "`Create` is an act, which leaves a private room private.",
     "PUT /me/threads/{room}/{id}": "`ReadID` is an act.",
     "PUT /rooms/{room}/messages/{id}/task": "Its values are shown in a message: `routes/test_tasks.py` checks them.",
+    "PUT /rooms/{room}/note": "`Base` and `Overwrite` say how `Text` is applied.",
     "PUT /me/password": "Both fields are required.",
     "PUT /me/totp": "A code and a choice for this one act.",
     "PATCH /rooms/{room}/messages/{id}": "Text and layout are one content: a bot's edit takes its used buttons away.",

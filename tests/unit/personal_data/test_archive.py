@@ -23,6 +23,7 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.direct import open_direct
+from raftchat.chat.rooms.notes import SetNote
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.tasks.commands import SetTask
 from raftchat.datadir.file_store import FileStore
@@ -75,6 +76,14 @@ def stored(team, name, data):
     path.parent.mkdir(exist_ok=True)
     path.write_bytes(data)
     return {"Hash": digest, "Name": name, "Type": "text/plain", "Size": len(data)}
+
+
+def test_archive_has_the_notes_that_one_changed_last_but_no_text_of_a_lost_room(team):
+    for room, editor, text in ((b"kept", "ada", "mine"), (b"lost", "ada", OTHERS), (b"other", "bob", OTHERS)):
+        team.private(room, "bob", "ada")
+        team.do(SetNote(text, by=team.ids[editor]).command(room))
+    team.do(access.remove_member(b"lost", team.ids["ada"], ADMIN))
+    assert own(team).rows("notes", "RoomName", "Message") == [("kept", "mine"), ("lost", None)]
 
 
 def test_archive_has_the_own_messages_of_every_room_and_nobody_elses(team):

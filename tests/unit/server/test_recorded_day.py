@@ -140,6 +140,7 @@ def live(day: Day) -> None:
     day.ask("ada", f"PUT /rooms/hall/pins/{root}")
     day.ask("ada", f"PATCH /rooms/hall/messages/{root}", Message="edited")
     day.ask("ada", "PUT /rooms/hall/topic", Topic=TEXT)
+    day.ask("ada", "PUT /rooms/hall/note", Text="- [ ] a box", Base="")
     day.ask("ada", "PUT /rooms/hall/settings", Title=TEXT)
     day.ask("bob", f"PUT /me/saved/hall/{root}")
     day.ask("bob", f"PUT /rooms/hall/messages/{root}/task", Assignee="bob")

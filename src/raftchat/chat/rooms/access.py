@@ -199,7 +199,7 @@ class Access(Part):
         ):
             refusal = "owner_only" if self.role(key, by) is not None else "room_not_found"
         elif isinstance(given, OpenToAll):
-            refusal = self._open(key, room)
+            refusal = "room_not_empty" if state.notes.get(key) else self._open(key, room)
         elif isinstance(given, SetMember):
             refusal = self._set_member(key, time_ms, target, given.role, accounts)
         elif isinstance(given, RemoveMember):

@@ -223,7 +223,7 @@ class MyRooms(TablePart, RecordRows):
             self._appear(key, entry.index)
             self._journal.note(RecordChanged(key, None))
             state.tell(RoomCreated(session[0] if session else 0, entry))
-        self._create(key, entry.time_ms)
+        self.keep_listed(key, entry.time_ms)
         if session is not None and not self.record(session[0], key).joined:
             self.apply(entry.index, Mark(*session, key.decode(), joined=True), 0)
             state.tell(Joined(key, session[0], entry))
@@ -271,7 +271,8 @@ class MyRooms(TablePart, RecordRows):
         if self.first_record and key not in self.created:
             self.appeared[key] = index
 
-    def _create(self, key: bytes, time_ms: int) -> None:
+    def keep_listed(self, key: bytes, time_ms: int) -> None:
+        """Let a public room count as created at that time, so that it stays listed without messages."""
         if key not in self.created:
             self.created[key] = time_ms
             insort(self._created_keys, key)
@@ -363,7 +364,7 @@ class MyRooms(TablePart, RecordRows):
             self.first_record[account] = first_record
         self.appeared = {state.rooms.shared_key(name): index for name, index in value["Appeared"]}
         for name, time_ms in value["Created"]:
-            self._create(state.rooms.shared_key(name), time_ms)
+            self.keep_listed(state.rooms.shared_key(name), time_ms)
         numbers = (*self.first_record.values(), *self.appeared.values(), *self.created.values())
         if any(type(number) is not int or number < 0 for number in numbers):
             raise ValueError("not a chat state: an index or a time is no number")

@@ -63,6 +63,13 @@ class Discarding(NamedTuple):
     room: Room
 
 
+class RoomEmptied(NamedTuple):
+    """An event: retention is about to remove what is left of a room's messages, and perhaps the room."""
+
+    key: bytes
+    last_time_ms: int
+
+
 class PublicRoomRemoved(NamedTuple):
     """An event for the journal. Of a private room, `AccessChanged` tells."""
 
@@ -204,6 +211,7 @@ class Rooms(Part, dict[bytes, Room]):
             return
         if key in self and self[key].last_id == if_last_id:
             self._journal.note(MessagesExpired(key, if_last_id))
+            state.tell(RoomEmptied(key, self[key].last_time_ms))
             self._remove_messages(state, key)
             if not state.is_listed(key):
                 state.tell(RoomExpired(key))

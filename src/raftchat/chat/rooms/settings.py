@@ -119,6 +119,18 @@ class SettingsOfRooms(Part):
             return False
         return not may_announce(state, key, state.accounts.by_id.get(session[0]))
 
+    def curating_refusal(
+        self, state: ChatState, key: bytes, session: tuple[int, int] | None, time_ms: int
+    ) -> str | None:
+        """Why a command of this session has no effect on the room's topic or note, or None."""
+        if state.accounts.session_ended(session, time_ms):
+            return "token_invalid"
+        if not state.is_listed(key) or (session is not None and not state.may_read(session[0], key)):
+            return "room_not_found"
+        if self.is_archived(key):
+            return "room_archived"
+        return "announcements_only" if self.bars_curating(state, key, session) else None
+
     def admits(self, state: ChatState, post: Entry) -> bool:
         """Judge a post to a watched room that was just counted. One that is not admitted is deleted."""
         try:

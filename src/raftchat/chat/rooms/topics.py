@@ -97,15 +97,9 @@ class Topics(Part):
     @command(KIND_TOPIC, may_change_rights=False, needs_space=True)
     def _set(self, state: ChatState, entry: Entry) -> str | None:
         given = SetTopic.parse(entry)
-        key, session, text = entry.key, given.session, given.topic
-        if state.accounts.session_ended(session, entry.time_ms):
-            return "token_invalid"
-        if not state.is_listed(key) or (session is not None and not state.may_read(session[0], key)):
-            return "room_not_found"
-        if state.room_settings.is_archived(key):
-            return "room_archived"
-        if state.room_settings.bars_curating(state, key, session):
-            return "announcements_only"
+        key, text = entry.key, given.topic
+        if refusal := state.room_settings.curating_refusal(state, key, given.session, entry.time_ms):
+            return refusal
         if text != self.text(key):
             if self.has_old_limits and key not in self._of and len(self._of) >= old_limits.TOPICS_MAX:
                 return "too_many_topics"

@@ -44,6 +44,7 @@ __all__ = [
     "MissingPeople",
     "MyMail",
     "MyThread",
+    "Note",
     "OwnRights",
     "Passkey",
     "Profile",
@@ -977,6 +978,27 @@ class MyThread:
 
 
 @dataclass(frozen=True, slots=True)
+class Note:
+    text: str = ""
+    """Markdown. Empty: the room has no note."""
+    version: int = 0
+    """It rises with each change. 0: the room has no note."""
+    user: str | None = None
+    """Who changed it last. Left out if that account is deleted."""
+    changed_at: datetime | None = None
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Note:
+        get: Any = value.get
+        return cls(
+            get("Text", ""),
+            get("Version", 0),
+            get("User"),
+            None if get("ChangedAt") is None else datetime.fromisoformat(value["ChangedAt"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
 class OwnRights:
     rooms: bool = False
     """The creator of a public room may retitle and archive it."""
@@ -1217,6 +1239,8 @@ class Room:
     """In your own list, `true` for a direct room from your `Joined: false` to its next message."""
     open_tasks: int | None = None
     """Left out if no task is open, or you may not read the room."""
+    note_version: int | None = None
+    """Left out if the room has no note, or you may not read it."""
     private: bool = False
     """`true` for a private room."""
     role: str | None = None
@@ -1246,6 +1270,7 @@ class Room:
             get("Invited", False),
             get("Closed", False),
             get("OpenTasks"),
+            get("NoteVersion"),
             get("Private", False),
             get("Role"),
         )

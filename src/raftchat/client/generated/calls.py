@@ -38,6 +38,7 @@ from raftchat.client.generated.answers import (
     MissingPeople,
     MyMail,
     MyThread,
+    Note,
     OwnRights,
     Profile,
     PushAnswer,
@@ -792,6 +793,15 @@ class PlainCalls(AddressCalls):
         _result: Mapping[str, Any] = _answer
         return _result
 
+    async def note(self, room: str) -> Note:
+        """The note of a room. `GET /rooms/{room}/note`
+
+        `room` may be an address, such as `@bob` or `#general`.
+        """
+        room = await self.resolve_room(room)
+        _answer = await self._call("GET", f"/rooms/{_segment(room)}/note")
+        return Note.from_json(_answer)
+
     async def open_bot_home(self, bot: str) -> None:
         """Ask a bot for its home. `POST /me/bots/{user}/home`
 
@@ -1446,6 +1456,29 @@ class PlainCalls(AddressCalls):
             body={"Joined": joined, "Starred": starred, "Notify": notify, "ReadID": read_id, "Section": section},
         )
         return MyRoom.from_json(_answer)
+
+    async def set_note(self, room: str, text: str, *, base: str | None = None, overwrite: bool | None = None) -> Note:
+        """Write, change or remove the note of a room. `PUT /rooms/{room}/note`
+
+        For every account that may begin a message there. Changes to different lines are merged, and lines that
+        two people add at one place are both kept. If both changed the same line, nothing is saved (409
+        `note_conflict`). A change that the note already has is not made again, so a request can be repeated.
+
+        A note notifies nobody, and earlier versions are not kept. It outlasts retention, and ends with its room.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `text`: The new Markdown, at most 16,384 bytes of UTF-8. Empty: no note.
+        - `base`: The `Text` that you read and then changed. What others have changed since is kept.
+        - `overwrite`: `true`, in place of `Base`: replace the note, whatever it says now.
+        """
+        room = await self.resolve_room(room)
+        _answer = await self._call(
+            "PUT",
+            f"/rooms/{_segment(room)}/note",
+            body={"Text": text, "Base": base, "Overwrite": overwrite},
+        )
+        return Note.from_json(_answer)
 
     async def set_password(self, user: str, password: str) -> None:
         """Set the password of an account. `PUT /users/{user}/password`

@@ -33,6 +33,7 @@ from raftchat.client.generated.answers import (
     MissingPeople,
     MyMail,
     MyThread,
+    Note,
     OwnRights,
     Profile,
     PushAnswer,
@@ -711,6 +712,13 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.node(node_id=node_id))
 
+    def note(self, room: str) -> Note:
+        """The note of a room. `GET /rooms/{room}/note`
+
+        `room` may be an address, such as `@bob` or `#general`.
+        """
+        return self._loop.run(lambda: self._client.note(room=room))
+
     def open_bot_home(self, bot: str) -> None:
         """Ask a bot for its home. `POST /me/bots/{user}/home`
 
@@ -1315,6 +1323,23 @@ class SyncPlainCalls:
             read_id=read_id,
             section=section,
         ))
+
+    def set_note(self, room: str, text: str, *, base: str | None = None, overwrite: bool | None = None) -> Note:
+        """Write, change or remove the note of a room. `PUT /rooms/{room}/note`
+
+        For every account that may begin a message there. Changes to different lines are merged, and lines that
+        two people add at one place are both kept. If both changed the same line, nothing is saved (409
+        `note_conflict`). A change that the note already has is not made again, so a request can be repeated.
+
+        A note notifies nobody, and earlier versions are not kept. It outlasts retention, and ends with its room.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `text`: The new Markdown, at most 16,384 bytes of UTF-8. Empty: no note.
+        - `base`: The `Text` that you read and then changed. What others have changed since is kept.
+        - `overwrite`: `true`, in place of `Base`: replace the note, whatever it says now.
+        """
+        return self._loop.run(lambda: self._client.set_note(room=room, text=text, base=base, overwrite=overwrite))
 
     def set_password(self, user: str, password: str) -> None:
         """Set the password of an account. `PUT /users/{user}/password`

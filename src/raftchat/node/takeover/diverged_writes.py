@@ -32,6 +32,7 @@ from raftchat.chat.links.state import KIND_LINK_PREVIEWS
 from raftchat.chat.messages.saved import KIND_SAVE
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
+from raftchat.chat.rooms.notes import KIND_NOTE
 from raftchat.chat.rooms.settings import KIND_SETTINGS
 from raftchat.chat.rooms.topics import KIND_TOPIC
 from raftchat.chat.rooms.trash import KIND_TRASH
@@ -54,7 +55,7 @@ _OTHER_KINDS = (
     *(KIND_GROUP, KIND_HOOK, KIND_MEMBER_RIGHTS, KIND_PICTURE, KIND_PIN, KIND_PROFILE),
     *(KIND_PURGE, KIND_REACTION, KIND_REMOVE_ROOM, KIND_SAVE, KIND_SCHEDULE, KIND_SETTINGS),
     *(KIND_TEAM, KIND_TOPIC, KIND_TRASH, KIND_CALLS, KIND_LINK_PREVIEWS, KIND_RETENTION),
-    *(KIND_DEFAULT_ROOMS, KIND_TEAM_SETTINGS, KIND_CALL_SETTINGS),
+    *(KIND_DEFAULT_ROOMS, KIND_TEAM_SETTINGS, KIND_CALL_SETTINGS, KIND_NOTE),
 )
 """The entry kinds that count as other changes. Read marks and a node's own entries do not count."""
 _KEYS = {KIND_POST: "posts", KIND_EDIT: "edits", KIND_DELETE: "deletions"} | dict.fromkeys(_OTHER_KINDS, "other")

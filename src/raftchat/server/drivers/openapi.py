@@ -289,8 +289,8 @@ _SECURITY = {
             " administrator's API token can manage accounts with the role `member`. It cannot create tokens for"
             " others, nor create, reset or delete administrators. Such requests get 403 `api_token`.\n\n"
             "A token that is limited to some rooms acts there as an ordinary member: it reads, streams, posts,"
-            " uploads, edits, deletes, reacts, pins, saves and sets topics, and may create them as public rooms. Its"
-            " searches, its inbox and `/me/rooms` cover only those rooms. It has no rights of an owner or"
+            " uploads, edits, deletes, reacts, pins, saves, sets topics and notes, and may create them as public"
+            " rooms. Its searches, its inbox and `/me/rooms` cover only those rooms. It has no rights of an owner or"
             " administrator. Other rooms, `GET /rooms`, creating or leaving a private room, lists of people, and the"
             " account's profile, settings, devices and sessions get 403 `room_forbidden`."
         ),

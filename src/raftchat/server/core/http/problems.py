@@ -162,7 +162,7 @@ KINDS = {
     ),
     "room_in_use": Kind(409, False, "This is a public room, and in use: only an administrator may make it private."),
     "room_not_empty": Kind(
-        409, False, "Private messages cannot become public: remove the room first, then make the name public."
+        409, False, "Private messages and notes cannot become public: remove the room first, then make the name public."
     ),
     "name_taken": Kind(409, False, "This name, or one that looks like it, is taken."),
     "password_changed": Kind(409, False, "The password was changed meanwhile. Log in with the new one."),
@@ -226,6 +226,7 @@ KINDS = {
         "- a poll: `question_…` and `options_…` with `missing`, `wrong_type` or `invalid`; `multiple_wrong_type`;\n"
         "- a room: `users_invalid`, `keep_invalid`; `topic_…` and `title_…` with `too_long` or `control_character`;"
         " `title_invisible_character`;\n"
+        "- a note: `note_too_long`, `note_control_character`, `base_missing`, `base_invalid`;\n"
         "- your own rooms: `notify_invalid`, `read_id_invalid`, `notification_invalid`;\n"
         "- an account: `password_…` with `missing`, `wrong_type`, `too_short` or `too_long`; `newpassword_…`;\n"
         "- a profile and settings: `profile_character`, `profile_too_long`, `email_invalid`, `time_zone_unknown`,"

@@ -55,6 +55,8 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
         shown["Topic"] = topic
     if (open_tasks := state.tasks.open_in(key)) and services.visibility.sees(session, key):
         shown["OpenTasks"] = open_tasks
+    if state.notes and (version := state.notes.version(key)) and services.visibility.sees(session, key):
+        shown["NoteVersion"] = version
     if (limits := limits_json(state, key)) and services.visibility.sees(session, key):
         shown["Retention"] = limits
     if (settings := state.room_settings.of.get(key)) is None:

@@ -14,6 +14,7 @@ from raftchat.chat.messages.change_rows import Change
 from raftchat.chat.time_zones import zone_named
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search
+from raftchat.search.notes import NoteSearch
 from raftchat.search.oldest_first import OldestFirst
 from raftchat.server.core.http.problems import as_problem
 from raftchat.server.core.http.query import INDEX_MAX
@@ -47,6 +48,8 @@ async def search_page(
     before: int | None,
     most: int,
     oldest_first: bool = False,
+    *,
+    with_notes: bool = False,
 ) -> tuple[bytes, int | None, int]:
     """The results as JSON, the `before` of the next page if there may be one, and the index that they cover.
 
@@ -60,7 +63,10 @@ async def search_page(
         below = INDEX_MAX if before is None else before
         kind = OldestFirst if oldest_first else Search
         search = kind(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1)
-        page = _Page(services, search, wanted, most)
+        notes = None
+        if with_notes and replica.state.notes:
+            notes = NoteSearch(replica.state, wanted, sees, before=below, limit=most + 1, oldest_first=oldest_first)
+        page = _Page(services, search, notes, wanted, most)
         await services.searches.run(client, page.find)
         return page.body(), page.cursor, index
 
@@ -68,9 +74,12 @@ async def search_page(
 class _Page:
     """One page of results."""
 
-    def __init__(self, services: Services, search: Search, wanted: language.Query, most: int) -> None:
+    def __init__(
+        self, services: Services, search: Search, notes: NoteSearch | None, wanted: language.Query, most: int
+    ) -> None:
         self._services = services
         self._search = search
+        self._notes = notes
         self._wanted = wanted
         self._most = most
         self._rows: list[tuple[Found, Change | None, bytes]] = []
@@ -78,6 +87,8 @@ class _Page:
 
     async def find(self, slices: TimeSlices) -> None:
         services, search = self._services, self._search
+        for _ in self._notes.steps() if self._notes else ():
+            await slices.pause_if_due()
         began_s, most_s = services.clock_s(), services.config.search_time_max_ms / 1000
         with contextlib.closing(search.steps()) as steps:
             for _ in steps:
@@ -86,7 +97,7 @@ class _Page:
                 if search.has_advanced and services.clock_s() - began_s >= share_s:
                     break
                 await slices.pause_if_due()
-        found = search.found()
+        found = self._notes.among(search.found(), search.cursor) if self._notes else search.found()
         self.cursor = found[self._most - 1].id if len(found) > self._most else search.cursor
         # Marking similar words costs as much as finding them, so it has the same limit.
         is_costly, began_s = any(clause.variants for clause in self._wanted.clauses), services.clock_s()
@@ -94,7 +105,7 @@ class _Page:
             if is_costly and self._rows and services.clock_s() - began_s >= most_s:
                 self.cursor = self._rows[-1][0].id
                 break
-            if search.is_current(one):
+            if self._is_current(one):
                 self._rows.append((one, services.replica.state.changes.of(one.id), self._row(one)))
                 await slices.pause_if_due()
 
@@ -104,13 +115,17 @@ class _Page:
         return b"[%b]" % b",".join(
             row if changes.of(one.id) == change else self._row(one)
             for one, change, row in self._rows
-            if self._search.is_current(one)
+            if self._is_current(one)
         )
 
+    def _is_current(self, found: Found) -> bool:
+        return (self._notes if self._notes and found in self._notes.posts else self._search).is_current(found)
+
     def _row(self, found: Found) -> bytes:
-        (post,) = orjson.loads(self._services.replica.messages(found.key, [found.id]))
+        note = self._notes.posts.get(found) if self._notes else None
+        post = note or orjson.loads(self._services.replica.messages(found.key, [found.id]))[0]
         marks = language.marks(post["Message"], self._wanted.clauses)
-        row = {"RoomName": found.key.decode(), "Post": post, "Marks": marks}
+        row = {"RoomName": found.key.decode(), "Post": post, "Marks": marks} | ({"IsNote": True} if note else {})
         files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
         title = post.get("LinkPreview", {}).get("Title", "")
         if corrections := language.corrections("\n".join([post["Message"], *files, title]), self._wanted.clauses):

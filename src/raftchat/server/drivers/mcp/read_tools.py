@@ -57,6 +57,7 @@ class _ListRooms(Shape):
 _ROOM_DETAILS = {
     "Title": TEXT,
     "Topic": TEXT,
+    "NoteVersion": described(NUMBER, "The room has a note: read_note has it."),
     "Private": FLAG,
     "Direct": described(array(TEXT), "Of a room for direct messages: its people."),
     "Archived": described(FLAG, "Nobody can post in it."),
@@ -140,6 +141,7 @@ class _Search(Shape):
         Literal["exact", "similar", "fuzzy"],
         Rule("similar: also other forms of the words, and compounds with them. fuzzy: also one typo in a word."),
     ] = "exact"
+    notes: Annotated[bool, Rule("true: also search the rooms' notes.")] = False
     before: _Before = UNSET
     limit: _Limit = 20
 
@@ -181,8 +183,10 @@ async def _search(context: Context, wish: _Search) -> Json:
     await services.wait_current()
     wanted = parse_search(services, session, wish.query, None, wish.match)
     limit = min(wish.limit, LIMIT_MAX)
-    body, before, _ = await search_page(services, session, context.client, wanted, given(wish.before), limit)
-    return _found(body, before)
+    body, before, _ = await search_page(
+        services, session, context.client, wanted, given(wish.before), limit, with_notes=wish.notes
+    )
+    return _found(body, before, "IsNote")
 
 
 async def _inbox(context: Context, wish: _Inbox) -> Json:
@@ -203,7 +207,7 @@ async def _inbox(context: Context, wish: _Inbox) -> Json:
 
 def _found(body: bytes, before: int | None, *members: str) -> Json:
     rows = orjson.loads(body)
-    shown = fitting({name: row[name] for name in ("RoomName", *members)} | _message(row) for row in rows)
+    shown = fitting({name: row[name] for name in ("RoomName", *members) if name in row} | _message(row) for row in rows)
     return _with_cursors({"Messages": shown}, Before=shown[-1]["ID"] if len(shown) < len(rows) else before)
 
 
@@ -273,7 +277,7 @@ TOOLS = (
             " context."
         ),
         arguments=_Search,
-        result=_found_schema(),
+        result=_found_schema({"IsNote": described(FLAG, "It is no message, but the room's note: see read_note.")}),
         run=_search,
     ),
     Tool(

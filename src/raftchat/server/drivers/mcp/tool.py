@@ -61,9 +61,15 @@ class Tool:
     """Takes the context and the arguments, and a `Writer` if it `writes`. Raises Problem."""
     writes: bool = False
     idempotent: bool = True
+    destructive: bool = False
+    """Whether it can remove what somebody has written."""
 
     def definition(self, config: Config) -> Json:
-        hints = {"readOnlyHint": not self.writes, "destructiveHint": False, "idempotentHint": self.idempotent}
+        hints = {
+            "readOnlyHint": not self.writes,
+            "destructiveHint": self.destructive,
+            "idempotentHint": self.idempotent,
+        }
         return {
             "name": self.name,
             "title": self.title,

@@ -30,9 +30,8 @@ _RPC = {"type": "object", "required": ["jsonrpc", "id"]}
     errors=(401, 403, 408, 415, 503),
     description=(
         "The body is a JSON-RPC message of MCP's transport Streamable HTTP, in the revisions 2025-03-26 to 2026-07-28."
-        " It needs a token, whatever `--auth` says. There are no sessions, so any node answers any request. The tools"
-        " are `list_rooms`, `read_room`, `read_thread`, `search`, `inbox`, `read_file`, `post` and `react`. The server"
-        " lists them with their schemas. A read-only token is offered the first six."
+        " It needs a token, whatever `--auth` says. There are no sessions, so any node answers any request. The server"
+        " lists its tools with their schemas. A read-only token is offered only those that read."
     ),
     also_reads=True,
     is_lenient=True,

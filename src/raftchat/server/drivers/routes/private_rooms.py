@@ -106,8 +106,8 @@ class RoomMember(Shape):
         " it gets 404 `account_not_found`. Non-members are answered as if"
         " the room did not exist: reads get `[]` or 404, and lists and streams leave it out. But their posts get 403"
         " `room_private`.\n\n"
-        '`"Private":false` is for owners and administrators, and works only while the room has no message (409'
-        " `room_not_empty`).\n\n"
+        '`"Private":false` is for owners and administrators, and works only while the room has no message and no'
+        " note (409 `room_not_empty`).\n\n"
         "With `--auth open`, no room can be made private (403 `auth_open`). Rooms that are private already stay"
         f" closed, and administrators can remove them. One account can make {MADE_MAX:,} private rooms (409"
         " `too_many_private_rooms`). Retention changes neither members nor privacy."

@@ -83,6 +83,7 @@ def _paging(config: Config) -> list[Json]:
     parameters=lambda config: [
         _WORDS | {"required": True},
         _MATCH,
+        api.query("notes", {"type": "boolean", "default": False}, "Also search the notes of rooms: see `IsNote`."),
         api.query("time_zone", {"type": "string"}, "For dates: a name such as Europe/Berlin. Default: the account's."),
         api.query("utc_offset", _OFFSET, "For dates, if `time_zone` is missing or unknown: minutes east of UTC."),
         *_paging(config),
@@ -98,7 +99,7 @@ async def _search(services: Services, request: Request) -> Response:
     if (match := given.text("match") or "exact") not in language.MATCHES:
         raise Problem("invalid_query", "match must be exact, similar or fuzzy.")
     wanted = parse_search(services, session, text or "", zone, match)
-    return await _results(services, request, given, wanted, "/search")
+    return await _results(services, request, given, wanted, "/search", with_notes=given.flag("notes"))
 
 
 @api.Route(
@@ -117,16 +118,20 @@ async def _get_my_mentions(services: Services, request: Request) -> Response:
     return await _results(services, request, given, language.mentions_of(session.account), "/me/mentions")
 
 
-async def _results(services: Services, request: Request, given: Query, wanted: language.Query, path: str) -> Response:
+async def _results(
+    services: Services, request: Request, given: Query, wanted: language.Query, path: str, *, with_notes: bool = False
+) -> Response:
     config, session = services.config, session_of(request.scope)
     most, before = given.limit(config.search_limit_default, config.search_limit_max), given.position("before")
     if (order := given.text("order")) not in (None, "newest", "oldest"):
         raise Problem("invalid_query", "order must be newest or oldest.")
     wanted.first_id, is_oldest = max(wanted.first_id, (given.position("after") or 0) + 1), order == "oldest"
-    body, cursor, index = await search_page(services, session, client_of(request), wanted, before, most, is_oldest)
+    body, cursor, index = await search_page(
+        services, session, client_of(request), wanted, before, most, is_oldest, with_notes=with_notes
+    )
     headers: Headers = []
     if cursor is not None:
-        names = "q", "match", "time_zone", "utc_offset", "consistency", "order", "before", "after"
+        names = "q", "match", "notes", "time_zone", "utc_offset", "consistency", "order", "before", "after"
         kept = {name: value for name in names if (value := given.text(name))}
         following = urlencode({**kept, "after" if is_oldest else "before": cursor, "limit": most}, quote_via=quote)
         headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))
@@ -209,4 +214,9 @@ def _schemas(config: Config) -> Json:
         "description": "Only with `match=fuzzy`: each word of `q` that matched as a typo, and the message's word.",
     }
     remind_at = api.TIME | {"description": "Only in `/me/saved`, if it has a reminder."}
-    return {"Found": api.shape(members, RemindAt=remind_at, Corrections=corrections)}
+    is_note = {
+        "type": "boolean",
+        "description": "Only with `notes=true`: this is the room's note. `Post` has its version as `ID`, and its last"
+        " change as `PostedAt` and `User`, which is empty if that account is deleted.",
+    }
+    return {"Found": api.shape(members, RemindAt=remind_at, Corrections=corrections, IsNote=is_note)}

@@ -149,7 +149,7 @@ def test_tools_have_valid_schemas_and_say_whether_they_write(office: Office) -> 
         ),
         True,
     )
-    assert reads == readers | {"post": False, "react": False, "set_task": False}
+    assert reads == readers | {"post": False, "react": False, "set_task": False, "read_note": True, "edit_note": False}
     for tool in tools:
         jsonschema_rs.meta.validate(tool["inputSchema"])
         jsonschema_rs.meta.validate(tool["outputSchema"])

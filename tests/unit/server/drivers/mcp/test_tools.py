@@ -185,6 +185,8 @@ def test_a_private_room_looks_missing_to_others_and_is_forbidden_to_a_token_for_
     for tool, arguments in {
         "read_room": {},
         "read_thread": {"ID": office.message},
+        "read_note": {},
+        "edit_note": {"Base": "", "Text": "hello"},
         "post": {"Message": "hello"},
         "react": {"ID": office.message, "Emoji": "👍"},
     }.items():
@@ -197,6 +199,16 @@ def test_a_private_room_looks_missing_to_others_and_is_forbidden_to_a_token_for_
     assert office.found(office.yan, "read_room", RoomName=NAME) == [TEXT]
     office.take_out("yan")
     assert office.refusal(office.yan, "read_room", RoomName=NAME).startswith("room_not_found")
+
+
+def test_note_is_found_read_and_edited_without_overwriting_anybody(office: Office) -> None:
+    office.call(office.zoe, "edit_note", RoomName="hall", Base="", Text="status\nowner")
+    (hit,) = office.call(office.yan, "search", Query="status", Notes=True)["Messages"]
+    base = office.call(office.yan, "read_note", RoomName=hit["RoomName"])["Text"]
+    office.call(office.zoe, "edit_note", RoomName="hall", Base=base, Text="status: down\nowner")
+    edited = office.call(office.yan, "edit_note", RoomName="#hall", Base=base, Text="status\nowner: yan")
+    assert (hit["IsNote"], edited["Text"], edited["User"]) == (True, "status: down\nowner: yan", "yan")
+    assert "Call read_note" in office.refusal(office.yan, "edit_note", RoomName="hall", Base=base, Text="up\nowner")
 
 
 def test_a_read_only_token_is_offered_no_tool_that_writes_and_cannot_call_one(office: Office) -> None:
@@ -213,6 +225,7 @@ def test_a_read_only_token_is_offered_no_tool_that_writes_and_cannot_call_one(of
         "tasks",
         "read_file",
         "list_missing",
+        "read_note",
     ]
     assert office.found(token, "read_room", RoomName=NAME) == [TEXT]
     assert office.refusal(token, "post", RoomName=NAME, Message="hello").startswith("token_read_only")
@@ -242,8 +255,8 @@ def test_a_bot_works_in_a_closed_team_until_it_is_disabled(office: Office) -> No
 def test_a_token_that_ends_during_a_search_gets_no_results(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
     search_page = read_tools.search_page
 
-    async def search_and_expire(services: Any, session: Any, *arguments: Any) -> Any:
-        page = await search_page(services, session, *arguments)
+    async def search_and_expire(services: Any, session: Any, *arguments: Any, **options: Any) -> Any:
+        page = await search_page(services, session, *arguments, **options)
         session.expires_ms = 0
         return page
 
