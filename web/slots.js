@@ -69,6 +69,8 @@ export const slots = {
   headerButtons: new Slot(),
   /** @type {Slot<(room: string) => MenuItems>} In a room's menu, under "More…" unless they have a `place`. */
   roomActions: new Slot(),
+  /** @type {Slot<(parent: HTMLElement, closed: AbortSignal) => unknown>} Above the open room's pinned messages, whenever they are opened. */
+  pinsHeads: new Slot(),
   /** @type {Slot<import("./slot-items.js").SideList>} What `app.beside.open(name)` shows beside the room. */
   sideLists: new Slot(),
 

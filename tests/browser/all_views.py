@@ -77,6 +77,7 @@ class Team:
         ask("PUT", f"/me/rooms/{ROOM}", Joined=True, Section="Έργα")
         ask("PUT", f"/me/rooms/{PRIVATE}", Starred=True)
         ask("PUT", f"/rooms/{ROOM}/topic", Topic=WORD)
+        ask("PUT", f"/rooms/{ROOM}/note", Text=f"- [x] {WORD}\n- [ ] {WORD}", Base="")
         ask("PUT", f"/rooms/{ROOM}/pins/{self.first}")
         ask("PUT", f"/me/saved/{ROOM}/{self.first}")
         ask("PUT", f"/rooms/{ROOM}/messages/{self.first}/task", Assignee=ADMIN)
@@ -151,6 +152,19 @@ def beside_the_room(walker: Walker) -> None:
         button.dispatch_event("click")
         walker.look("#beside")
         walker.click("#beside-close")
+
+
+def room_note(walker: Walker, team: Team) -> None:
+    in_room(walker)
+    walker.page.locator("#to-note").dispatch_event("click")
+    walker.look("#note-byline")
+    walker.click("#note-edit", "#note-text")
+    text = walker.page.input_value("#note-text")
+    walker.page.fill("#note-text", f"{text} ναι")
+    team.ask("PUT", f"/rooms/{ROOM}/note", MEMBER, Text=f"{text} όχι", Base=text)
+    walker.click("#note-save", "#note-conflict")
+    walker.click("#note-theirs", "#note-byline")
+    walker.click("#beside-close")
 
 
 def inbox(walker: Walker, team: Team) -> None:
@@ -412,7 +426,7 @@ def offline(walker: Walker, team: Team) -> None:
 
 PARTS = [
     {first_start, as_guest, empty_pages, as_newcomer, mail},
-    {sidebar, room, room_settings, calls},
+    {sidebar, room, room_note, room_settings, calls},
     {messages, composer, urgent, files, search, lists_for_later},
     {users, own_account, filled_pages, bots},
 ]
@@ -428,7 +442,7 @@ def scenes(team: Team) -> Iterator[Callable[[Walker, Team], None]]:
     yield empty_pages
     team.fill()
     with bolt(HERE / "shop_bot.py", team.node.url, team.bot):
-        yield from (inbox, sidebar, room, room_settings, messages, composer, files, search, lists_for_later)
+        yield from (inbox, sidebar, room, room_note, room_settings, messages, composer, files, search, lists_for_later)
         yield from (users, own_account, filled_pages, bots, calls, mail, as_newcomer)
     team.node.kill()
     yield offline

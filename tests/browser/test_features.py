@@ -34,6 +34,7 @@ SIGNS = {
     "marks": "#writing-page",
     "members": "#permissions-page",
     "confirm": "#post-menu[data-offers~=confirm]",
+    "note": "#to-note",
     "polls": "#post-menu[data-offers~=poll]",
     "push": "#pause",
     "reader": "#reader",

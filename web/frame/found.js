@@ -12,10 +12,11 @@ import { snippet } from "../text/snippet.js";
 import { authorAvatar } from "../ui/avatar.js";
 import { briefText, fullText } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
+import { icon } from "../ui/icons.js";
 import { authorView, nameView } from "../ui/person-name.js";
 import { html } from "../ui/render.js";
 import { snippetView } from "./found-text.js";
-import { goTo, presenceAvatar, roomIcon } from "./parts.js";
+import { goTo, goToThread, presenceAvatar, roomIcon } from "./parts.js";
 import { describe, isMuted, isUnused, matchRank, partnerOf, roomOf, titleOf } from "./rooms.js";
 
 const ROOMS_MAX = 12;
@@ -81,25 +82,25 @@ const fileView = (chat, file) => html`<span class="file-card">
   ${fileLabel(file)}
 </span>`;
 
-export function messageOption({ store, chat }, result, hasPlace = true) {
-  const { RoomName, Post } = result;
+export function messageOption(app, result, hasPlace = true) {
+  const [{ store, chat }, { RoomName, Post, IsNote }] = [app, result];
   const room = roomOf(store, RoomName);
   const title = html`<bdi>${room.direct ? "" : "#"}${titleOf(store, RoomName)}</bdi>`;
   // Translators: Where a search result was written: "Zoe · with Ada · 10:15", "Zoe · in #general · 10:15".
   const place = room.direct && !room.isNotes ? tx("with {names}", { names: title }) : tx("in {room}", { room: title });
-  const isToMe = room.direct && !room.isNotes && partnerOf(store, room) === Post.User;
+  const isToMe = !IsNote && room.direct && !room.isNotes && partnerOf(store, room) === Post.User;
   const posted = new Date(Post.PostedAt);
   result.parts ??= snippet(result);
   return {
     key: /* untranslated */ `message ${Post.ID}`,
     kind: "result",
-    view: html`${authorAvatar(Post)}<div>
-      <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${isByProgram(Post) ? ` ${t("(bot)")}` : Post.ByAssistant && ` ${t("(via assistant)")}`} ·
+    view: html`${IsNote ? html`<span class="avatar hue-2">${icon("note")}</span>` : authorAvatar(Post)}<div>
+      <small>${guestTag(Post)}<strong>${IsNote ? t("Room note") : authorView(Post)}</strong>${isByProgram(Post) ? ` ${t("(bot)")}` : Post.ByAssistant && ` ${t("(via assistant)")}`} ·
         ${hasPlace && [isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place, " · "]}<time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir=${directionOf(Post.Message)}>${snippetView(result.parts)}</p>
       ${Post.LinkPreview && html`<small><bdi>${Post.LinkPreview.Title}</bdi></small>`}
       ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map((file) => fileView(chat, file))}</div>`}
     </div>`,
-    run: () => goTo(store, RoomName, Post.ID),
+    run: () => (IsNote ? goToThread(app, RoomName, "pins") : goTo(store, RoomName, Post.ID)),
   };
 }

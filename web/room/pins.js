@@ -1,6 +1,7 @@
 // The list of the open room's pinned messages, and the header's button for it.
 
 import { isOutOfReach } from "../frame/rooms.js";
+import { slots } from "../slots.js";
 import { t } from "../text/i18n.js";
 import { Pins } from "../state/pins.js";
 import { mayCurate } from "../state/room-settings.js";
@@ -24,6 +25,7 @@ export class PinsView {
   #pins;
   #cleanups;
   #error = "";
+  #closing = new AbortController();
 
   constructor(parent, app) {
     const draw = () => this.#draw();
@@ -31,11 +33,13 @@ export class PinsView {
     this.#pins = new Pins(app.store, (room) => app.session.conversation.pins(room), draw);
     this.#cleanups = [app.store.on("account", draw), app.store.on("saved", draw), app.store.on("people", draw)];
     parent.append(this.#root);
+    slots.pinsHeads.all(this.#root.appendChild(element("div")), this.#closing.signal);
     draw();
   }
 
   destroy() {
     this.#pins.close();
+    this.#closing.abort();
     for (const cleanup of this.#cleanups) cleanup();
     this.#root.remove();
   }

@@ -39,7 +39,7 @@ export function filtersView({ store, find }, { text, filters }, results, change)
   };
   const typed = (/** @type {string} */ label, /** @type {string} */ term) =>
     ["-", { label, icon: "edit", run: write({ text: `${text.trim()} ${term}`.trimStart() }) }];
-  const people = () => [...few([store.name, ...results.map(({ Post }) => Post.User)]).map(personFilter).map(item), ...typed(t("Someone else"), "from:")];
+  const people = () => [...few([store.name, ...results.map(({ Post }) => Post.User).filter(Boolean)]).map(personFilter).map(item), ...typed(t("Someone else"), "from:")];
   const rooms = () =>
     [...few([...results.map(({ RoomName }) => RoomName), store.room]).map((name) => item(roomFilter(store, name))), ...typed(t("Another room"), "in:")];
   const dates = () => [...dateFilters().map(item), ...typed(t("Before a date"), dateFilters()[0].term.replace("after", "before"))];

@@ -21,6 +21,8 @@ import { EMPTY, fromSwitcher, keep, kept, textOf } from "./query.js";
 /** @typedef {import("./query.js").Query} Query */
 
 const CONTEXT_LENGTH = 160;
+/** @type {undefined[]} */
+const NO_NEIGHBOURS = [];
 
 export class SearchPage {
   #app;
@@ -40,7 +42,7 @@ export class SearchPage {
     const root = app.find("search-page");
     this.#nearView = new IntersectionObserver((entries) => {
       const near = new Set(entries.filter((each) => each.isIntersecting).map(({ target }) => target.id));
-      for (const result of this.#results) if (near.has(`found-${result.Post.ID}`)) this.#context.request(result);
+      for (const result of this.#results) if (!result.IsNote && near.has(`found-${result.Post.ID}`)) this.#context.request(result);
     }, { root, rootMargin: "400px" });
     this.#draw = () => {
       draw();
@@ -128,6 +130,7 @@ export class SearchPage {
       this.#context.amend(message.ID, message);
       if (this.#results.some(({ Post }) => Post.ID === message.ID)) finder.refresh();
     });
+    store.on("note", (/** @type {string} */ room) => this.#results.some(({ RoomName, IsNote }) => IsNote && RoomName === room) && finder.refresh());
     chat.on("reset", () => this.#query === EMPTY || this.#change({}));
     store.on("connection", () => store.state === "live" && finder.problem && this.#retry());
     // The quick switcher may hand over a search while this page is shown.
@@ -143,7 +146,7 @@ export class SearchPage {
 
   /** @returns {Found[]} */
   get #results() {
-    return this.#finder.results.filter(({ RoomName, Post }) => Post.ID > this.#expiredID(RoomName));
+    return this.#finder.results.filter(({ RoomName, Post, IsNote }) => IsNote || Post.ID > this.#expiredID(RoomName));
   }
 
   /** @param {string} room */
@@ -211,20 +214,23 @@ export class SearchPage {
 
   /** @param {Found} result */
   #resultView(result) {
-    const { RoomName, Post: { ID } } = result;
-    const around = this.#context.of(ID);
+    const { RoomName, Post: { ID }, IsNote } = result;
+    const around = IsNote ? NO_NEIGHBOURS : this.#context.of(ID);
     const [before, after] = (around ?? []).map((each) => (each && each.ID > this.#expiredID(RoomName) ? each : undefined));
     // A line that is still being read keeps its space, so that the results do not move.
     const line = (/** @type {typeof before} */ message) => html`<p class="around" ?hidden=${around && !message}>
       ${message && html`${guestTag(message)}<b>${authorView(message)}</b> <bdi>${excerpt(/** @type {any} */ (message), CONTEXT_LENGTH)}</bdi>`}</p>`;
-    const open = () => {
+    const open = (/** @type {MouseEvent} */ event) => {
       Object.assign(this.#handover, { openedID: ID, room: RoomName, count: this.#results.length });
       this.#top = this.#app.find("search-page").scrollTop;
+      if (!IsNote || event.ctrlKey || event.metaKey || event.shiftKey) return;
+      event.preventDefault(); // No address opens the view beside a room.
+      messageOption(this.#app, result).run();
     };
     const { rooms, titleChanges } = this.#app.store;
     return memo([result, around, before, after, people.revision, titleChanges, rooms.has(RoomName)], () => html`<li>
       ${line(before)}
-      <a class="result" id="found-${ID}" href=${permalink(RoomName, ID)} @click=${open}>${messageOption(this.#app, result).view}</a>
+      <a class="result" id="found-${ID}" href=${permalink(RoomName, IsNote ? 0 : ID)} @click=${open}>${messageOption(this.#app, result).view}</a>
       ${line(after)}
     </li>`);
   }

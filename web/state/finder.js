@@ -20,7 +20,7 @@ export function asQuery(text) {
 
 export class Finder {
   people = []; // names
-  results = []; // { RoomName, Post, Marks }
+  results = []; // { RoomName, Post, Marks, IsNote }
   next = null; // where more results begin
   problem = "";
   busy = false;
@@ -122,7 +122,7 @@ export class Finder {
       const options = { limit: PAGE, ...(this.order === "oldest" ? { order: "oldest", after: found.next } : { before: found.next }) };
       const list = query === SAVED ? chat.saved(options) : query === MENTIONS && chat.mentions(options);
       // Nodes of 0.6.0 need `linkTitles`.
-      const { results, next } = await (list || chat.search(query, { ...options, match, linkTitles: true }));
+      const { results, next } = await (list || chat.search(query, { ...options, match, linkTitles: true, notes: true }));
       found.results.push(...results);
       found.next = next;
     } while (found.next && found.results.length < count && turn === this.#turn);

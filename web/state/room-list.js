@@ -195,6 +195,7 @@ export class RoomList {
     const room = this.#store.noteRoom(Name);
     room.role = Role ?? "";
     if (!room.isTopicLive) room.topic = listed.Topic ?? "";
+    if (!room.isNoteLive) room.noteVersion = listed.NoteVersion;
     if (!room.areSettingsLive) takeSettings(this.#store, Name, listed);
     if (!room.areTasksLive) room.openTasks = listed.OpenTasks ?? 0;
     Object.assign(room, { isNotes: Boolean(listed.Notes), isNew: Boolean(listed.New), isInvited: Boolean(listed.Invited) });

@@ -56,6 +56,7 @@ const PATHS = {
   menu: "M4 6.5h16M4 12h16M4 17.5h16",
   microphone: "M9 6a3 3 0 0 1 6 0v5a3 3 0 0 1-6 0zM5.5 11a6.5 6.5 0 0 0 13 0M12 17.5V21",
   more: circle(5, 12, 0.75) + circle(12, 12, 0.75) + circle(19, 12, 0.75),
+  note: "M4.5 4.5h15V14L14 19.5H4.5zM14 19.5V14h5.5M8 9h8M8 12.5h3",
   pdf: `${SHEET}M10 18v-6h3a2 2 0 0 1 0 4h-3`,
   phone: "M4 4h4.5l2 5L8 11a11 11 0 0 0 5 5l2-2.5 5 2V20C11 20.5 3.5 13 4 4z",
   pin: "M8 3.5h8M9.5 3.5V10L6 15h12l-3.5-5V3.5M12 15v6",
