@@ -58,6 +58,7 @@ BODIES = {
     "put /team/audit-limit": {"MaxDays": 365},
     "put /team/profile": {"Name": "Team"},
     "put /users/{user}/profile": {"Title": "chief"},
+    "put /rooms/{room}/hooks/{id}/urgent": {"UrgentFor": ""},
     "post /hooks/{id}/{secret}": {"text": "hello"},
     "post /hooks/{id}/{secret}/{format}": {"text": "hello"},
     "post /rooms/{room}/ephemeral": {"User": "bob", "Text": "hello"},

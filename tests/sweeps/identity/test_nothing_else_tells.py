@@ -130,7 +130,7 @@ def walk_routes(company, token, room, user, text="hi"):
     body |= {"Topic": "t", "Title": "t", "Following": True, "Starred": True, "Create": True, "Command": "/secret"}
     body |= {"Password": PASSWORD, "Offer": "x", "Context": room, "URL": "", "DoneID": id, "Marks": "slack"}
     body |= {"Question": text, "Options": ["yes", "no"], "Section": "own", "Sections": [], "Closed": True}
-    body |= {"Missed": True, "Email": "eve@example.org"}
+    body |= {"Missed": True, "Email": "eve@example.org", "UrgentFor": ""}
     texts = {"q": "hello", "at": "2001-01-01T00:00:00Z", "time": "2001-01-01T00:00:00Z", "ids": id}
     for route, _ in sorted(declared_routes(), key=lambda each: each[0].method != "GET"):
         path = re.sub(r"{(\w+)[^}]*}", lambda found: quote(str(values.get(found[1], "x"))), route.path)
