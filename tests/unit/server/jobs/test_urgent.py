@@ -244,10 +244,12 @@ def test_nobody_rings_a_large_room_in_pieces_or_with_several_accounts(night: Nig
 
 
 def test_rate_limit_holds_for_replies_and_in_the_log(night: Night) -> None:
-    root = night.write(night.zoe, "hello")
+    # A reply without a mention is what the fast path would take without asking Python again.
+    room = night.ask("POST", "/direct", night.zoe, {"Users": ["yan"]}).json()["Name"]
+    root = night.write(night.zoe, "hello", room)
     for _ in range(PER_HOUR_MAX):
-        night.urgent(night.zoe, ReplyTo=root)
-    assert night.refusal(night.zoe, ReplyTo=root) == "urgent_too_often"
+        night.urgent(night.zoe, "wake up", room, ReplyTo=root)
+    assert night.refusal(night.zoe, "wake up", room, ReplyTo=root) == "urgent_too_often"
     # As another node would propose it, which had not applied the others yet.
     session = next(iter(night.state.accounts.named("zoe").sessions))
     value = encode_post("zoe", "@bob", {"Mentions": ["bob"], "Urgent": True})
