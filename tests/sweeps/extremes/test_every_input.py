@@ -325,6 +325,8 @@ def try_tools(team, extremes):
             return not call("tools/call", name=name, arguments=given).get("result", {"isError": True}).get("isError")
 
         usual = extremes.usual(tool["inputSchema"])
+        if tool["name"] == "list_missing":
+            usual["ID"] = team.must("POST", "/rooms/hall", {"Message": "sign", "Confirm": True})["ID"]
         assert accepts(usual), tool["name"]
         if is_sampled(tool["name"]):
             extremes.try_all(tool["inputSchema"], usual, accepts)

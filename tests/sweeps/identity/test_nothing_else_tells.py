@@ -263,7 +263,10 @@ def test_assistants_tools(company):
         for name, found, result in walk_tools(company, company.eve, room):
             assert not found, (name, room, result)
     as_member = list(walk_tools(company, company.bob, "xqpublic"))
-    assert not [(name, result) for name, _, result in as_member if result.get("isError")]
+    refused = {
+        name: result["content"][0]["text"].split(":")[0] for name, _, result in as_member if result.get("isError")
+    }
+    assert refused == {"list_missing": "nothing_asked"}, "it finds the marked message, which is no poll"
     assert set().union(*(found for _, found, _ in as_member)) >= {"secretedit", "secrettopic1", "secretbytes"}
 
 

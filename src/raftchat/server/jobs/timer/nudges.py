@@ -26,6 +26,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, catalog_for, load_catalog_for
+from raftchat.server.core.views.directory import shown_name
 
 log = logging.getLogger(__name__)
 
@@ -117,7 +118,8 @@ class NudgeSender:
     def _text(self, reader: Account, question: Question, nudge: Nudge) -> str:
         """Write the reminder. It does not copy the message, which may be deleted later."""
         state = self._services.replica.state
-        words, name = Markdown(catalog_for(state, reader.id)), as_text(state.accounts.by_id[nudge.by].name)
+        words = Markdown(catalog := catalog_for(state, reader.id))
+        name = words.isolated(as_text(shown_name(self._services, catalog, state.accounts.by_id[nudge.by])))
         is_poll, room = "Poll" in question.message.members, as_room(nudge.key.decode())
         if nudge.key in state.directs.people and is_poll:
             text = words.t("<b>Reminder</b> from {name}: please vote in a poll.", name=name)
