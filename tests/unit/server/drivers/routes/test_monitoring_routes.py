@@ -509,6 +509,8 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/call", "get"): [("/rooms/a/call", b"", 401)],
         ("/rooms/{room}/polls", "post"): [("/rooms/a/polls", b"", 401)],
         ("/rooms/{room}/polls/{id}", "put"): [("/rooms/a/polls/1", b"", 401)],
+        ("/rooms/{room}/messages/{id}/missing", "get"): [("/rooms/a/messages/1/missing", b"", 401)],
+        ("/rooms/{room}/messages/{id}/missing/remind", "post"): [("/rooms/a/messages/1/missing/remind", b"", 401)],
         ("/rooms/{room}/calls", "post"): [("/rooms/a/calls", b"", 401)],
         ("/team/logo", "get"): [("/team/logo", b"", 404)],
         ("/team/logo", "put"): [("/team/logo", b"{", 422)],
