@@ -1440,6 +1440,12 @@ export type Message = {
     ID: number;
     Icon?: string;
     IconURL?: string;
+    Mail?: {
+      From: string;
+      Keys: string[];
+      Automatic?: boolean;
+      QuotedLines?: number;
+    };
   };
   Scheduled?: number;
   Reminder?: {

@@ -340,6 +340,12 @@ class Config:
     """Body of a request. JSON may write one byte of text as six (\\u00XX)."""
     hook_body_size_max_bytes: int = 4 * MIB
     """A Slack payload, sent to an incoming hook or by a bot. Its text is shortened to the size of a message."""
+    mail_size_max_bytes: int = 50 * MIB
+    """A mail to an incoming hook, unless `upload_max_bytes` is less."""
+    mail_read_cpu_max_s: int = 10
+    """A mail that takes more CPU time to read is posted only with its subject, its sender and its original."""
+    mail_read_memory_max_bytes: int = 512 * MIB
+    """The same for memory. Each worker reads one mail at a time, in a process of its own."""
     page_limit_default: int = 100
     """Messages on a page without `limit`."""
     page_limit_max: int = 1000

@@ -260,7 +260,10 @@ class Uploader(Fault):
             preview = LINK | {"Picture": {"Hash": digests[1], "Size": 1, "Width": 16, "Height": 16}}
             if self.random.random() < 0.5:
                 files, digests = [], digests[1:]
-        value = encode_post("u", LINK["URL"], {"Files": files, "LinkPreview": preview})
+        # Some are mails, which always have files.
+        is_mail = not preview and digests[0] < "4" and node.maintenance.state.level >= 7
+        hook = {"ID": 0, "Mail": {"From": "", "Keys": [digests[0][:32], "0" * 32]}} if is_mail else None
+        value = encode_post("u", LINK["URL"], {"Files": files, "LinkPreview": preview, "Hook": hook})
         post = self._submit(node, Command(KIND_POST, room, value))
         self.simulation.scheduler.after(self._config.request_timeout_ms * MS, post.settle, "unknown")
 

@@ -58,3 +58,6 @@ class Space(IntEnum):
     TASKS_ASSIGNED_IN_ROOM = 67
 
     NOTE_TEXT = 96
+
+    MAIL_BY_DIGEST = 100
+    DIGESTS_OF_MAIL = 101

@@ -61,6 +61,7 @@ from raftchat.chat.errors import NewerState
 from raftchat.chat.files.bucket import Bucket
 from raftchat.chat.files.state import Files
 from raftchat.chat.files.tickets import Tickets
+from raftchat.chat.hooks.mail_threads import MailThreads
 from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.journal import Journal
 from raftchat.chat.links.requests import PreviewRequests
@@ -199,6 +200,7 @@ class ChatState:
     rung_alerts: RungAlerts
     nudges: Nudges
     notes: Notes
+    mail_threads: MailThreads
     migrations: Migrations
 
     def __init__(self) -> None:

@@ -17,6 +17,7 @@ from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention.quiet import day_bits
 from raftchat.chat.audit.limit import Days
 from raftchat.chat.bots.options import Options
+from raftchat.chat.hooks.mail_threads import mail_of
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.record_rows import STORED_NOTIFY
@@ -281,6 +282,8 @@ def _message(room: str, post: Fields, number: int) -> Message:
         message.hook = {"ID": 0, "Icon": icon[:16]} if icon else {"ID": 0}
         if (url := text(post["Hook"].get("IconURL"))).startswith(("https://", "http://")):
             message.hook["IconURL"] = url[:URL_SIZE_MAX]
+        if mail := mail_of(post["Hook"]):
+            message.hook["Mail"] = mail.to_member()
     if "ID" in post:
         message.mentions = [text(name) for name in post.get("Mentions") or () if name not in namesakes]
     for reaction in post.get("Reactions") or ():

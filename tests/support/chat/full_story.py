@@ -231,6 +231,9 @@ class FullStory(Story):
             file |= {"DurationMs": 1500, "Waveform": [0, 100]}
         reply = {"ReplyTo": message, "Thread": self.state.conversation.root_of(self.key, message)}
         hook = {"Hook": {"ID": self._one_of(self.state.hooks.by_id)}}
+        if level >= 7 and self.log.last_index % 3:
+            keys = [f"{self.log.last_index % modulus:032x}" for modulus in (5, 7)]
+            hook["Hook"]["Mail"] = {"From": "a@b.example", "Keys": keys, "Automatic": self.log.last_index % 3 == 1}
         options = [reply, {"Mentions": [self._name(self.other)]}, {"Files": [file]}, hook] * (level >= 2)
         options += [reply | {"ThreadOnly": bool(message)}, {"Guest": True}] * (level >= 3)
         options += [{"LinkPreview": self._link_preview()}] * (level >= 5)

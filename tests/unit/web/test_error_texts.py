@@ -27,7 +27,7 @@ UNREACHABLE = {
     "only for assistants": "file_not_shown",
     "only for programs": "confirm_in_person nothing_asked",
     "only for bots": "bots_only answer_open answer_ended too_many_answers",
-    "only for the senders of hooks": "channel_is_person channel_is_private",
+    "only for the senders of hooks": "channel_is_person channel_is_private mail_not_read",
     "only for new nodes": "join_token_unknown join_token_used join_token_expired join_token_revoked join_unreachable",
     "only for restarting nodes": "turn_unavailable version_failed",
     "only for `raft-chat set-time-back`": "log_time_not_ahead",

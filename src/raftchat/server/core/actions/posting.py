@@ -80,13 +80,19 @@ async def post(services: Services, writer: Writer, room: bytes, new: NewPost, ke
     return await commit(services, writer.session, room, value, key)
 
 
-async def post_as_hook(services: Services, hook: int, room: bytes, new: NewPost, key: bytes | None) -> Posted:
-    """Post for an incoming hook, whose secret is its right to the room. Raises Problem."""
+async def post_as_hook(
+    services: Services, hook: int, room: bytes, new: NewPost, key: bytes | None, files: Sequence[IncomingFile] = ()
+) -> Posted:
+    """Post for an incoming hook, whose secret is its right to the room. Raises Problem.
+
+    `files`: those that the post's `Files` name. They are stored only if it passes the checks.
+    """
     refuse_account(services.replica.state, room)
     try:
         value = _admitted_value(services, None, room, new, {})
     except RefusedUnlessRepeated as refused:
         return await first_answer(services, None, refused, key, hook)
+    await store_on_majority(services, files)
     return await commit(services, None, room, value, key, hook)
 
 

@@ -10,6 +10,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import (
     ATTACHMENTS_MAX,
     RENDITIONS,
+    SIZE_LIMIT_BYTES,
     Attachment,
     chosen_by_client,
     sizes_of,
@@ -52,16 +53,18 @@ def _resolved(services: Services, session: Session | None, chosen: Attachment) -
     return find(chosen["Hash"]) | chosen | sizes
 
 
+def kept_file_bytes(services: Services, key: bytes) -> int:
+    """Return how many bytes of files retention keeps in a room."""
+    policies = services.replica.state.policies
+    limits = (policy.max_file_bytes for policy in (policies.rooms.get(key), policies.cluster) if policy is not None)
+    return min((limit for limit in limits if limit is not None), default=SIZE_LIMIT_BYTES)
+
+
 def require_file_limits(services: Services, key: bytes, files: list[Attachment]) -> None:
     """Raises Problem `file_too_large` if retention would remove these files at once."""
-    state, sizes = services.replica.state, sizes_of(files)
-    for policy in (state.policies.rooms.get(key), state.policies.cluster):
-        if policy is not None and policy.max_file_bytes is not None and sum(sizes.values()) > policy.max_file_bytes:
-            raise Problem(
-                "file_too_large",
-                f"Retention keeps only {format_size(policy.max_file_bytes)} of files here.",
-                max_bytes=policy.max_file_bytes,
-            )
+    if sum(sizes_of(files).values()) > (max_bytes := kept_file_bytes(services, key)):
+        detail = f"Retention keeps only {format_size(max_bytes)} of files here."
+        raise Problem("file_too_large", detail, max_bytes=max_bytes)
 
 
 def require_upload_quota(services: Services, uploader: Session | None, size_bytes: int) -> None:

@@ -21,6 +21,8 @@ TRANSPORT = "raftchat.transport"
 """Key in the scope: the connection, for a response that may have to be broken off."""
 CHECK_MEMBERS = "raftchat.check_members"
 """Key in the scope of a write: awaited with the request and its decoded body, it refuses unknown members."""
+MAIL_TYPE = "message/rfc822"
+_UPLOAD_TYPES = (b"multipart/", MAIL_TYPE.encode())
 _UPLOAD_PATHS = frozenset((b"files", b"me/avatar", b"team/logo"))
 _UPLOAD_PREFIXES = (b"/slack/upload/", b"/team/emoji/")
 _CODED_BY = frozenset((b"content-encoding", b"transfer-encoding"))
@@ -79,8 +81,8 @@ def has_body(scope: Scope) -> bool:
 
 def carries_files(url: bytes, headers: Headers) -> bool:
     """Whether a request is an upload, by its head alone: it may have been refused before any route saw it."""
-    is_form = any(name == b"content-type" and value.lower().startswith(b"multipart/") for name, value in headers)
-    return is_form or url.partition(b"?")[0].strip(b"/") in _UPLOAD_PATHS or url.startswith(_UPLOAD_PREFIXES)
+    has_type = any(name == b"content-type" and value.lower().startswith(_UPLOAD_TYPES) for name, value in headers)
+    return has_type or url.partition(b"?")[0].strip(b"/") in _UPLOAD_PATHS or url.startswith(_UPLOAD_PREFIXES)
 
 
 def require_unencoded(scope: Scope, name: bytes, value: bytes) -> None:

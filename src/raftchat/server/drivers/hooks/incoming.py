@@ -1,4 +1,4 @@
-"""`POST /hooks/{id}/{secret}`: posts what a program would send to Slack, Discord or Teams, or a forge's event."""
+"""`POST /hooks/{id}/{secret}`: posts what a program would send to Slack, Discord or Teams, an event, or a mail."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from raftchat.server.core.actions.posting import post_as_hook
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
-from raftchat.server.core.http.body import read_body
+from raftchat.server.core.http.body import MAIL_TYPE, read_body
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import KINDS, Kind, Problem, declare, refused_body
 from raftchat.server.core.http.query import whole_number
@@ -47,6 +47,7 @@ from raftchat.server.drivers.hooks.formats.choice import (
     sender_of,
 )
 from raftchat.server.drivers.hooks.formats.discord import message_object
+from raftchat.server.drivers.hooks.mail import post_mail
 from raftchat.server.drivers.hooks.misdirected import refuse_misdirected
 from raftchat.server.drivers.hooks.payload import payload_of, refuse_dropped_restriction
 from raftchat.server.drivers.hooks.request_log import RequestLogs
@@ -66,14 +67,17 @@ _SLACK = "slack"
 _REASONS = {
     "message_empty": "The payload has nothing to show in a format that hooks know.",
     "body_wrong_type": "The payload is not a JSON object.",
-    "invalid_json": "The body is neither JSON nor a form with JSON in `payload`.",
+    "invalid_json": f"The body is neither JSON nor a form with JSON in `payload`. A mail needs the type {MAIL_TYPE}.",
     "body_unknown_member": "The payload asks for what a hook cannot do, such as a private message or a dry run.",
     "message_not_found": "`thread_ts` or `thread_id` names no message of the hook's room.",
     "body_too_large": "The body is too large.",
+    "file_too_large": "The mail is above the limit for mails, `--max-upload`, or retention's `MaxFileBytes`.",
     "not_found": f"After its secret, a hook's URL may have only /{', /'.join([_SLACK, *FORMATS])}.",
     "account_disabled": "The account that created this hook is disabled or external, or cannot see its room.",
 }
 """The log's texts for those error codes whose general meaning would tell a hook's owner too little."""
+_BODY = api.json_body("SlackMessage")
+_BODY["content"][MAIL_TYPE] = {"schema": {"type": "string", "format": "binary"}}
 _ANSWERS = {
     **api.answer(
         {"const": "ok"},
@@ -104,7 +108,7 @@ def _route(path: str, operation_id: str, summary: str, description: str, *parame
             api.query("channel", {"type": "string"}, "As in Slack's payload."),
             key_parameter(config),
         ],
-        body=api.json_body("SlackMessage"),
+        body=_BODY,
         access=api.Access.SECRET_URL,
         is_lenient=True,
     )
@@ -117,7 +121,10 @@ def _route(path: str, operation_id: str, summary: str, description: str, *parame
     "Needs no token. The body is JSON, or a form with the JSON as `payload`. Faults that shell scripts make, such as a"
     " line break inside a string, are mended. It becomes one message in Markdown, shortened if it is too long. If it"
     " has nothing to show in Slack's format, it is read as a message for Discord, an event of GitHub or GitLab, or"
-    " Alertmanager's alerts. A card for Teams is read as one. A payload with nothing to read: 422 `message_empty`.",
+    " Alertmanager's alerts. A card for Teams is read as one. A payload with nothing to read: 422 `message_empty`."
+    f"\n\nWith `Content-Type: {MAIL_TYPE}`, the body is a raw mail. It is posted with its attachments and its original"
+    " as files, in the thread of the room's mail that it answers, and only once. The query is ignored. A mail that is"
+    " too large gets 413 `file_too_large`; after any other error, keep the mail and try again.",
 )
 @_route(
     "/hooks/{id}/{secret}/{format}",
@@ -145,10 +152,15 @@ async def _post(services: Services, request: Request) -> Response:
     # Before the body, so that no stranger makes a worker hold megabytes.
     hook = _active_hook(services, request)
     admit(services, Caller(session_for(services, hook), request.scope.get("client")))
+    content_type = request.headers.get("content-type", "")
+    if content_type.lower().startswith(MAIL_TYPE):
+        author = _author(services, hook.label, "Mail")
+        is_new = await post_mail(services, request, lambda: _active_hook(services, request), author, key)
+        logs.note(hook.id, "posted" if is_new else "repeated", "Mail")
+        return _text(services, "ok")
     sent = await read_body(request.scope, request.receive, config.hook_body_size_max_bytes)
     # A large one would hold up the worker's other clients.
     is_large = len(sent) > config.message_size_max_bytes
-    content_type = request.headers.get("content-type", "")
     payload = await asyncio.to_thread(payload_of, sent, content_type) if is_large else payload_of(sent, content_type)
     format, message = await _read(services, request, hook, payload, is_large=is_large)
     is_message = format is None or format.is_message

@@ -81,12 +81,24 @@ def _context_schemas() -> dict[str, Json]:
         "KeepUnread": {"type": "boolean", "description": "This reply did not mark its thread as read for its author."},
         "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
         "Urgent": {"type": "boolean", "description": "It was sent as urgent. An edit keeps this, and rings nobody."},
-        "Hook": api.shape({"ID": api.ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
+        "Hook": _hook_schema()
         | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
         "Scheduled": api.ID | {"description": "The cluster posted it for this item of `/me/scheduled`."},
         "Reminder": api.shape({"RoomName": {"type": "string"}, "ID": api.ID})
         | {"description": "The saved message or the task that this notice is about."},
     }
+
+
+def _hook_schema() -> Json:
+    mail = api.shape(
+        {
+            "From": {"type": "string", "description": "The sender's address, or empty. Nobody has verified it."},
+            "Keys": {"type": "array", "items": {"type": "string"}, "description": "Digests by which answers find it."},
+        },
+        Automatic={"type": "boolean", "description": "An automatic reply or a bounce. It opens and reopens no task."},
+        QuotedLines={"type": "integer", "description": "So many lines at the end of `Message` quote earlier mails."},
+    ) | {"description": "The message was made of a mail, which is its last file. Replies are not mailed back."}
+    return api.shape({"ID": api.ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"}, Mail=mail)
 
 
 def _content_schemas() -> dict[str, Json]:

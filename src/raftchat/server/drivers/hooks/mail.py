@@ -1,0 +1,67 @@
+"""Posts a raw mail (`message/rfc822`) that an incoming hook gets, with its attachments and the original as files."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from starlette.requests import Request
+
+from raftchat.chat.files.attachments import ATTACHMENTS_MAX
+from raftchat.chat.hooks.mail_threads import Mail
+from raftchat.chat.hooks.registry import Hook
+from raftchat.chat.migrations import rules
+from raftchat.mail_text.result import ORIGINAL_NAME, Order
+from raftchat.server.core.actions.new_post import Draft, NewPost, reply_to
+from raftchat.server.core.actions.posting import post_as_hook
+from raftchat.server.core.actions.read_access import thread_of
+from raftchat.server.core.files.receiving import receiving
+from raftchat.server.core.files.storing import kept_file_bytes, require_file_limits
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.hooks.mail_reader import MailReader
+
+_ICON = "✉️"
+
+
+async def post_mail(
+    services: Services, request: Request, active_hook: Callable[[], Hook], author: str, key: bytes | None
+) -> bool:
+    """Post the request's body. Returns False if the room has this mail already. Raises Problem.
+
+    `author` is never the sender's name, which anybody can choose. `active_hook` raises if the hook may not post.
+    """
+    config = services.config
+    await services.require_level(rules.MAIL_THREADS.since_level)
+    size_max_bytes = min(config.mail_size_max_bytes, config.upload_max_bytes)
+    async with receiving(services, request.scope, request.receive, size_max_bytes) as upload:
+        original, room = await upload.whole_body(ORIGINAL_NAME), active_hook().key
+        if not original.size_bytes:
+            raise Problem("message_empty", "The mail is empty.", kind="invalid_body")
+        require_file_limits(services, room, [original.attachment()])
+        files_max_bytes = min(size_max_bytes, kept_file_bytes(services, room) - original.size_bytes)
+        order = Order(config.message_size_max_bytes, ATTACHMENTS_MAX - 1, files_max_bytes)
+        mail = await MailReader.of(services).read(upload, original, order)
+
+        await services.wait_current()  # The mail that this one answers may just have come through another node.
+        hook, identity = active_hook(), mail.identity
+        if any(services.replica.state.mail_threads.newest(room, [identity.fingerprint])):
+            return False
+        # A thread that an automatic mail has begun is no task, so no question may be drawn into it.
+        keys = [identity.fingerprint, *(() if mail.is_automatic else identity.keys)]
+        stored = Mail(mail.sender, keys, mail.is_automatic, mail.quoted_lines)
+        files = [*upload.files[1:], original]
+        members = {
+            "Hook": {"ID": hook.id, "Icon": _ICON, "Mail": stored.to_member()},
+            "Files": [file.attachment() for file in files],
+        }
+        new = NewPost(Draft(mail.markdown, "", members), reply_to(_parent(services, room, identity.related)), author)
+        # The key settles two deliveries at once. The state above knows a mail for longer, and from any hook.
+        posted = await post_as_hook(services, hook.id, room, new, key or identity.fingerprint.encode(), files)
+    return not posted.before
+
+
+def _parent(services: Services, room: bytes, related: list[str]) -> int | None:
+    """Return the mail to reply to. A thread whose first message is gone has no task, so an answer begins a new one."""
+    state = services.replica.state
+    mails = state.mail_threads.newest(room, related)
+    return next((id for id in mails if state.may_be_live(room, thread_of(services, room, id))), None)

@@ -1,0 +1,76 @@
+"""Has a child process read a mail (`mail_text/__main__.py`), so that no mail can stall a worker or fill its memory."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import sys
+from subprocess import DEVNULL, PIPE, Popen
+
+import msgspec
+from msgspec.structs import replace
+
+from raftchat.datadir.file_store import STEP_BYTES
+from raftchat.mail_text.result import Order, ReadMail
+from raftchat.server.core.files.receiving import IncomingFile, IncomingFiles
+from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.services.feature import Feature
+from raftchat.server.core.services.services import Services
+
+log = logging.getLogger(__name__)
+
+declare("mail_not_read", Kind(503, True, "The node is too busy to read the mail, or cannot start the process for it."))
+
+_WAIT_MAX_S = 120
+"""For a mail's turn and its reading together. After that, the sender's queue is the better place to wait."""
+
+
+class MailReader(Feature):
+    """It reads one mail at a time."""
+
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self._turn = asyncio.Lock()
+
+    async def read(self, upload: IncomingFiles, original: IncomingFile, order: Order) -> ReadMail:
+        """Return the mail in `original`, and add its files to `upload`. Raises Problem, OSError.
+
+        If the whole mail is beyond the parser or the limits, only its header is read. So no mail is refused for its
+        form.
+        """
+        try:
+            async with asyncio.timeout(_WAIT_MAX_S), self._turn:
+                for attempt in (order, replace(order, is_head_only=True)):
+                    if (mail := await self._read_in_child(upload, original, attempt)) is not None:
+                        return mail
+        except TimeoutError:
+            pass
+        raise Problem("mail_not_read")
+
+    async def _read_in_child(self, upload: IncomingFiles, original: IncomingFile, order: Order) -> ReadMail | None:
+        config = self._services.config
+        command = [sys.executable, "-Pm", "raftchat.mail_text", msgspec.json.encode(order).decode()]
+        command += [str(config.mail_read_cpu_max_s), str(config.mail_read_memory_max_bytes)]
+        # Unlike the loop's subprocesses, this child inherits neither the worker's ports nor the data directory's lock.
+        # Its errors could quote the mail, so they are not logged.
+        with open(original.path, "rb") as source:  # noqa: ASYNC230
+            child = Popen(command, stdin=source, stdout=PIPE, stderr=DEVNULL)  # noqa: ASYNC220
+        assert child.stdout is not None
+        try:
+            if not (line := await asyncio.to_thread(child.stdout.readline)):
+                status = await asyncio.to_thread(child.wait)
+                what = "header" if order.is_head_only else "body"
+                log.warning("The %s of a mail to a hook could not be read: status %d.", what, status)
+                return None
+            mail = msgspec.json.decode(line, type=ReadMail)
+            for head in mail.files:
+                file = upload.begin_file(head.name, head.media_type)
+                while left_bytes := head.size_bytes - file.size_bytes:
+                    if not (data := await asyncio.to_thread(child.stdout.read, min(left_bytes, STEP_BYTES))):
+                        raise Problem("mail_not_read")
+                    await file.add(data)
+                await file.finish()
+            return mail
+        finally:
+            child.kill()
+            await asyncio.to_thread(child.__exit__, None, None, None)

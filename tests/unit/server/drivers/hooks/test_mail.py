@@ -1,0 +1,222 @@
+"""Mails to an incoming hook: their posts, threads and tasks, redeliveries, limits and erasure."""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from email.message import EmailMessage
+from hashlib import sha256
+from pathlib import Path
+from typing import Any
+
+import httpx2
+import pytest
+
+from raftchat.chat.commands import delete_message, remove_room
+from raftchat.chat.keyspaces import Space
+from raftchat.ipc.file_requests import Holding
+from raftchat.mail_text.message import read_mail
+from raftchat.server.core.services.link.raft_link import RaftLink
+from raftchat.server.drivers.hooks import mail_reader
+from raftchat.table.keyspace import Keyspace
+from tests.support.raw_mails import ANN, AS_MAIL, PHOTO, answer, mail
+from tests.support.server.files import Archive
+from tests.support.server.hooks import Office
+from tests.support.server.people import FAST, member
+from tests.support.server.worker import running
+from tests.support.storage.exports import Outcome, lines
+
+LIMITS = {"mail_size_max_bytes": 2**20, "mail_read_cpu_max_s": 2, "mail_read_memory_max_bytes": 150 * 2**20}
+
+
+class Support(Office, Archive):
+    url: str
+
+    def deliver(self, raw: EmailMessage | bytes, url: str = "") -> httpx2.Response:
+        return self.worker.client.post(url or self.url, content=bytes(raw), headers=AS_MAIL, timeout=60)
+
+    def posts(self, room: str = "ops") -> list[dict[str, Any]]:
+        return self.ask("GET", f"/rooms/{room}", self.yan).json()
+
+    def posted(self, raw: EmailMessage | bytes) -> dict[str, Any]:
+        assert self.deliver(raw).text == "ok"
+        return self.posts()[-1]
+
+    def content(self, file: dict[str, Any]) -> bytes:
+        return self.ask("GET", f"/files/{file['Hash']}/{file['Name']}", self.yan).content
+
+    def rows(self) -> list[int]:
+        spaces = Space.MAIL_BY_DIGEST, Space.DIGESTS_OF_MAIL
+        return self.worker.call(lambda: [Keyspace(self.state.table, space).count() for space in spaces])
+
+
+@pytest.fixture
+def real(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Support]:
+    with running(tmp_path, config=replace(FAST, **LIMITS)) as worker:
+        root = member(worker, "root", Role="admin")
+        support = Support(worker)
+        monkeypatch.setattr(RaftLink, "files", support.answer)
+        support.root = root
+        assert support.create("ops", support.yan).is_success
+        support.url = support.hook(Label="Support")["URL"]
+        yield support
+
+
+@pytest.fixture
+def support(real: Support, monkeypatch: pytest.MonkeyPatch) -> Support:
+    """Reads mails without a child process, each of which costs 0.15 s. They get no files but their original."""
+
+    async def read(self: Any, upload: Any, original: Any, order: Any) -> Any:
+        return read_mail(io.BytesIO(Path(original.path).read_bytes()), order)[0]  # noqa: ASYNC240
+
+    monkeypatch.setattr(mail_reader.MailReader, "read", read)
+    return real
+
+
+@pytest.mark.slow
+def test_mail_is_posted_with_its_attachments_and_its_original(real: Support) -> None:
+    sent = mail("It burns.")
+    sent.add_attachment(PHOTO, "application", "octet-stream", filename="fire.jpg")
+    sent.add_attachment(b"", "text", "plain", filename="empty.txt")
+    post = real.posted(raw := bytes(sent))
+    assert post["Message"] == f"**Printer**\nFrom: {ANN}\n\nIt burns."
+    assert [(file["Name"], file["Type"], real.content(file)) for file in post["Files"]] == [
+        ("fire.jpg", "image/jpeg", PHOTO),
+        ("empty.txt", "text/plain", b""),
+        ("original.eml", "message/rfc822", raw),
+    ]
+
+
+def test_mail_in_a_members_name_is_the_hooks_and_mentions_nobody(support: Support) -> None:
+    post = support.posted(mail("@yan @all <!channel>", From="zoe <zoe@example.org>", Subject="@yan"))
+    assert (post["User"], post.get("Mentions"), post["Hook"]["Mail"]["From"]) == ("Support", None, "zoe@example.org")
+    assert support.ask("GET", "/me/inbox", support.yan).json() == []
+
+
+def test_answers_join_their_thread_only_in_the_hooks_room(support: Support) -> None:
+    first = support.posted(mail())["ID"]
+    second = support.posted(answer("Any news?", "2", "1", "from-the-team", From="bo@customer.example"))
+    third = support.posted(answer("Still burning", "3", "2"))
+    assert [(post["ReplyTo"], post["Thread"]) for post in (second, third)] == [(first, first), (second["ID"], first)]
+    elsewhere = support.hook("sales")["URL"]
+    for each in (answer("Still burning", "3", "2"), mail("Other", "4")):
+        support.deliver(each, elsewhere)
+    assert [post.get("Thread") for post in support.posts("sales")] == [None, None]
+
+
+def test_mails_that_answer_an_unknown_one_share_a_thread_only_with_their_own_sender(support: Support) -> None:
+    away = support.posted(answer("Away", "1", "news", Auto_Submitted="auto-replied"))
+    first = support.posted(answer("A question", "2", "news"))
+    other = support.posted(answer("Another", "3", "news", From="bo@customer.example"))
+    assert [post.get("Thread") for post in (away, first, other)] == [None] * 3
+    assert support.posted(answer("And more", "4", "news"))["Thread"] == first["ID"]
+    early = support.posted(answer("Overtook its question", "6", "5"))
+    assert support.posted(mail("The question", "5"))["Thread"] == early["ID"]
+
+
+def test_automatic_mail_opens_and_reopens_no_task_but_the_senders_next_mail_does(support: Support) -> None:
+    assert support.ask("PUT", "/rooms/ops/settings", support.root, {"TaskPerThread": True}).is_success
+    first = support.posted(mail())["ID"]
+    assert support.ask("PUT", f"/rooms/ops/messages/{first}/task", support.yan, {"State": "done"}).is_success
+    support.posted(answer("Away", "2", "1", Auto_Submitted="auto-replied"))
+    support.posted(mail("Undeliverable", "3", Return_Path="<>"))
+    assert [post.get("Task") for post in support.posts()] == [{"State": "done"}, None, None]
+    support.posted(answer("Again", "4", "1"))
+    assert support.posts()[0]["Task"] == {"State": "open"}
+
+
+def test_mail_is_not_posted_unless_a_majority_has_its_files(support: Support) -> None:
+    support.not_kept[sha256(raw := bytes(mail())).hexdigest()] = Holding.FAILED
+    assert (support.deliver(raw).json()["code"], support.posts()) == ("file_not_stored", [])
+    support.not_kept.clear()
+    assert support.content(support.posted(raw)["Files"][0]) == raw
+
+
+def test_redelivery_is_posted_once_but_a_reused_id_loses_no_mail(support: Support) -> None:
+    support.worker.call(support.worker.raft.know_keys)
+    with ThreadPoolExecutor(3) as pool:
+        assert [each.text for each in pool.map(support.deliver, [bytes(mail())] * 3)] == ["ok"] * 3
+    relayed = b"Received: by another\n" + bytes(mail()).replace(b"\r\n", b"\n")
+    assert support.deliver(relayed, support.hook()["URL"]).text == "ok"
+    assert len(support.posts()) == 1
+    for each in (mail("Another text"), mail(id="2"), mail("a", Message_ID=""), mail("b", Message_ID="")):
+        support.deliver(each)
+    assert len(support.posts()) == 5
+
+
+def test_redelivery_does_not_bring_back_a_deleted_mail(support: Support) -> None:
+    support.worker.call(support.worker.raft.know_keys)
+    support.commit(delete_message(b"ops", support.posted(mail())["ID"], 0))
+    assert (support.deliver(mail()).text, support.posts()) == ("ok", [])
+
+
+def test_deleted_mail_leaves_no_digest_and_its_answer_begins_a_new_thread(support: Support) -> None:
+    first = support.posted(mail())["ID"]
+    support.posted(answer("More", "2", "1"))
+    assert support.rows() == [5, 5]
+    support.commit(delete_message(b"ops", first, 0))
+    assert support.rows() == [3, 3]
+    assert "Thread" not in support.posted(answer("Hello?", "3", "1", "2"))
+    support.commit(remove_room(b"ops"))
+    assert support.rows() == [0, 0]
+
+
+def test_imported_mail_keeps_its_marks_and_digests(support: Support, tmp_path: Path) -> None:
+    post = support.posted(answer("Away\n> old", "2", "1", Auto_Submitted="auto-replied"))
+    assert post["Hook"]["Mail"].keys() == {"From", "Keys", "Automatic", "QuotedLines"}
+    line = {"RoomName": "ops", **post, "Files": []}
+    (tmp_path / "import").mkdir()
+    outcome = Outcome(
+        tmp_path / "import", ("jsonl", lines(tmp_path / "team.jsonl", {"Room": "ops", "Kind": "public"}, line))
+    )
+    assert (outcome.column("Hook"), outcome.made.losses) == ([post["Hook"] | {"ID": 0}], {})
+
+
+def test_only_an_empty_or_too_large_mail_is_refused_for_itself(support: Support) -> None:
+    codes = [support.deliver(raw).json()["code"] for raw in (b"", b"x" * (2**20 + 1))]
+    assert codes == ["message_empty", "file_too_large"]
+    assert support.deliver(mail(), support.url + "x").json()["code"] == "hook_not_found"
+    assert support.posts() == []
+    assert support.posted(b"\xff\x00 no header")["Message"] == "**(no subject)**\nFrom: (unknown)\n\nÿ no header"
+
+
+def test_attachments_give_way_to_the_original_where_retention_keeps_few_files(support: Support) -> None:
+    assert support.ask("PUT", "/rooms/ops/retention", support.root, {"MaxFileBytes": 3000}).is_success
+    sent = mail()
+    sent.add_attachment(b"x" * 1200, "application", "zip", filename="a.zip")
+    assert support.posted(sent)["Message"].endswith("(Only in original.eml: a.zip)")
+    assert support.deliver(mail("x\n" * 3000, "2")).json()["code"] == "file_too_large"
+
+
+def test_mail_waits_for_the_upgrade(tmp_path: Path) -> None:
+    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50), level=6) as worker:
+        support = Support(worker)
+        assert support.deliver(mail(), support.hook()["URL"]).json()["code"] == "upgrade_pending"
+
+
+_PARTS = b"Content-Type: multipart/mixed; boundary=%d\n\n--%d\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "rest",
+    [
+        pytest.param(b"".join(_PARTS % (n, n) for n in range(1200)), id="nested"),
+        pytest.param(_PARTS % (0, 0) + b"--0\n\n" * 200_000, id="memory", marks=pytest.mark.deep),
+        pytest.param(
+            b"".join(_PARTS % (n, n) for n in range(400)) + b"\n" * 900_000, id="time", marks=pytest.mark.deep
+        ),
+    ],
+)
+def test_mail_beyond_the_parsers_limits_is_posted_with_its_header_and_original(real: Support, rest: bytes) -> None:
+    post = real.posted(raw := b"Subject: Deep\nFrom: a@b.example\n" + rest)
+    assert post["Message"].startswith("**Deep**\nFrom: a@b.example\n\n(This mail is malformed or too complex")
+    assert [real.content(file) for file in post["Files"]] == [raw]
+
+
+def test_mail_that_gets_no_turn_is_to_be_sent_again(real: Support, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(mail_reader, "_WAIT_MAX_S", 0)
+    refused = real.deliver(mail())
+    assert (refused.status_code, refused.json()["code"], real.posts()) == (503, "mail_not_read", [])
