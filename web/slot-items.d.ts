@@ -90,6 +90,7 @@ export type ComposerEntry = {
 };
 
 export type ComposerHost = {
+  timeline: import("./state/timeline.js").Timeline;
   prefix: string;
   draw(): void;
   focus(): void;

@@ -22,6 +22,7 @@ from tests.support.bots import MadeBot
 from tests.support.browser.page import show_sidebar, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, device, register, setup_link, token_of
+from tests.support.raw_mails import AS_MAIL
 from tests.support.server.oauth import Assistant
 from tests.support.stand_ins.authenticator import app_code
 from tests.support.stand_ins.mail_server import MailServer
@@ -420,12 +421,25 @@ def mail(walker: Walker, team: Team) -> None:
         team.ask("DELETE", "/team/mail")
 
 
+def incoming_mail(walker: Walker, team: Team) -> None:
+    url = team.ask("POST", "/rooms/ταχυδρομείο/hooks", Label=WORD)["URL"]
+    for each in (f"Message-ID: <1@x>\n\n{WORD}", f"In-Reply-To: <1@x>\n\n{WORD}\n> {WORD}"):
+        httpx2.post(url, content=f"From: {WORD}\nSubject: {WORD}\n{each}", headers=AS_MAIL, timeout=60)
+    with walker.excusing(["From:", "original.eml"]):
+        in_room(walker, "ταχυδρομείο")
+        walker.click("#log .mail-text summary", "#log .mail-text blockquote")
+        walker.click("#log [data-act=replies]", "#beside .not-mailed")
+        walker.click("#beside-close")
+    in_room(walker)
+    team.ask("DELETE", "/rooms/ταχυδρομείο")
+
+
 def offline(walker: Walker, team: Team) -> None:
     walker.look("#state:not([data-state=live])")
 
 
 PARTS = [
-    {first_start, as_guest, empty_pages, as_newcomer, mail},
+    {first_start, as_guest, empty_pages, as_newcomer, mail, incoming_mail},
     {sidebar, room, room_note, room_settings, calls},
     {messages, composer, urgent, files, search, lists_for_later},
     {users, own_account, filled_pages, bots},
@@ -443,6 +457,6 @@ def scenes(team: Team) -> Iterator[Callable[[Walker, Team], None]]:
     team.fill()
     with bolt(HERE / "shop_bot.py", team.node.url, team.bot):
         yield from (inbox, sidebar, room, room_note, room_settings, messages, composer, files, search, lists_for_later)
-        yield from (users, own_account, filled_pages, bots, calls, mail, as_newcomer)
+        yield from (users, own_account, filled_pages, bots, calls, mail, incoming_mail, as_newcomer)
     team.node.kill()
     yield offline

@@ -1,9 +1,10 @@
-// The feature "mail": the team's mail server, one's own address, and resetting a forgotten password.
+// The feature "mail": the team's mail server, one's own address, a forgotten password, and mails that hooks post.
 
 import { slots } from "../slots.js";
 import { t } from "../text/i18n.js";
 import { LazyPage } from "../ui/lazy-page.js";
 import { loader } from "../ui/on-demand.js";
+import { mailView, notMailedNote } from "./incoming.js";
 
 /** @param {import("../app.js").App} app */
 export function mountMail(app) {
@@ -11,6 +12,9 @@ export function mountMail(app) {
   const follow = () => app.store.team.Mail && loadOffers();
   app.store.on("team", follow);
   follow();
+  slots.messageBodies.add(mailView);
+  slots.composerParts.add(notMailedNote);
+  app.store.on("thread-shown", (/** @type {import("../protocol.js").Message | undefined} */ first) => first?.Hook?.Mail && app.store.changed("composer"));
   slots.notificationSections.add((draw) => new LazyPage(async () => new (await import("./own-section.js")).OwnMail(app, draw), draw));
   slots.pages.add({
     name: "confirm-mail", title: t("Mail"), isLink: true, needsAccount: true, outlastsSignOn: true,

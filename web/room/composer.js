@@ -111,7 +111,7 @@ export class Composer {
       this.showError("");
     };
     this.#options = new PostOptions({ prefix, changed, focus });
-    this.#parts = slots.composerParts.all({ prefix, draw, focus, options: this.#options, destination: () => this.#destination });
+    this.#parts = slots.composerParts.all({ prefix, draw, focus, timeline, options: this.#options, destination: () => this.#destination });
     this.#timeline = timeline;
     this.#prefix = prefix;
     this.#form.id = `${prefix}composer`;
