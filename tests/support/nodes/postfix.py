@@ -20,6 +20,8 @@ HOST, PORT = "192.0.2.25", 587
 RELAY_PORT = 25
 """It has neither TLS nor a login."""
 USER, PASSWORD = "chat@example.org", "p@ss:w/rd"
+ALIAS_DOMAIN = "help.example.org"
+"""Its addresses are those in the file `aliases` of the server's directory."""
 _NOBODY = 65534
 _MAIN = """
 compatibility_level = 3.6
@@ -29,9 +31,10 @@ data_directory = {0}/data
 maillog_file_prefixes = {0}
 maillog_file = {0}/log
 inet_protocols = ipv4
-mydestination =
+mydestination = {1}
 mynetworks =
-alias_maps =
+alias_maps = hash:{0}/aliases
+alias_database = hash:{0}/aliases
 smtpd_peername_lookup = no
 virtual_mailbox_domains = example.org
 virtual_mailbox_base = {0}/mail
@@ -64,6 +67,9 @@ defer unix - - n - 0 bounce
 trace unix - - n - 0 bounce
 proxymap unix - - n - - proxymap
 virtual unix - n n - - virtual
+pickup unix n - n 60 1 pickup
+local unix - n n - - local
+flush unix n - n 1000? 0 flush
 anvil unix - - n - 1 anvil
 postlog unix-dgram n - n - 1 postlogd
 """
@@ -73,12 +79,12 @@ class Postfix:
     """It has the mailboxes ann, bob, ada, grey and person0, person1, … at example.org, and relays nothing."""
 
     def __init__(self, directory: Path) -> None:
-        self._directory = directory
+        self.directory = directory
         self._read: dict[Path, Received] = {}
         self._master: subprocess.Popen | None = None
         self.authority = Authority(directory)
         self.authority.issue("mail", HOST)
-        (directory / "main.cf").write_text(_MAIN.format(directory))
+        (directory / "main.cf").write_text(_MAIN.format(directory, ALIAS_DOMAIN))
         (directory / "master.cf").write_text(_SERVICES)
         (directory / "access").write_text("")
         shutil.copy("/etc/postfix/dynamicmaps.cf", directory)
@@ -92,13 +98,15 @@ class Postfix:
             (directory / name).mkdir()
             os.chown(directory / name, owner, owner)
         subprocess.run(["postfix", "-c", directory, "check"], check=True, capture_output=True)
+        (directory / "aliases").write_text("")
+        subprocess.run(["postalias", "-c", directory, directory / "aliases"], check=True)
 
     def start(self, access: str = "", blocked_at: str = "") -> None:
         """`access`: lines of Postfix's table of that name, for recipients. `blocked_at`: the step that refuses USER."""
         for step in ("RCPT", "DATA", "END"):
-            (self._directory / step).write_text(f"{USER} 550 Account suspended\n" * (step == blocked_at))
-        (self._directory / "access").write_text(access)
-        self._master = subprocess.Popen(["/usr/lib/postfix/sbin/master", "-c", self._directory])
+            (self.directory / step).write_text(f"{USER} 550 Account suspended\n" * (step == blocked_at))
+        (self.directory / "access").write_text(access)
+        self._master = subprocess.Popen(["/usr/lib/postfix/sbin/master", "-c", self.directory])
 
         def listens() -> bool:
             with contextlib.suppress(OSError), socket.create_connection((HOST, PORT), 1):
@@ -113,9 +121,13 @@ class Postfix:
             self._master.wait()
             self._master = None
 
+    def retry(self) -> None:
+        """Try the deferred mails now."""
+        subprocess.run(["postqueue", "-c", self.directory, "-f"], check=True)
+
     @property
     def mails(self) -> list[Received]:
-        for path in sorted(set(self._directory.glob("mail/all/new/*")) - self._read.keys()):
+        for path in sorted(set(self.directory.glob("mail/all/new/*")) - self._read.keys()):
             mail = self._read[path] = Received("", path.read_bytes())
             mail.to = str(mail.message["Delivered-To"])
         return list(self._read.values())
@@ -124,7 +136,7 @@ class Postfix:
         return [mail for mail in self.mails if mail.to == address]
 
     def log(self) -> str:
-        return "".join(path.read_text() for path in self._directory.glob("log"))
+        return "".join(path.read_text() for path in self.directory.glob("log"))
 
 
 @contextlib.contextmanager
