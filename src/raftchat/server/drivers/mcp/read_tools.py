@@ -148,7 +148,7 @@ class _Search(Shape):
 
 class _Inbox(Shape):
     unread: Annotated[bool, Rule("true: only what is unread.")] = False
-    personal: Annotated[bool, Rule("true: only direct messages and mentions of your own name, not @all.")] = False
+    personal: Annotated[bool, Rule("true: only direct messages and mentions of your name, which matter most.")] = False
     before: _Before = UNSET
     limit: _Limit = 20
 
@@ -285,8 +285,8 @@ TOOLS = (
         title="Read the inbox",
         description=(
             "List what is meant for your account, newest first: direct messages, mentions, and replies in threads"
-            " that it follows. Use Unread=true to see what was missed, first with Personal=true. If the result has"
-            " Before, call again with it for more. Reading marks nothing as read."
+            " that it follows. Use Unread=true to see what was missed. If the result has Before, call again with it"
+            " for more. Reading marks nothing as read."
         ),
         arguments=_Inbox,
         result=_found_schema(
