@@ -1,7 +1,5 @@
 """The page without one of its features, and what it loads on demand while its own node is down."""
 
-import re
-
 import pytest
 from playwright.sync_api import expect
 
@@ -63,8 +61,7 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
     def serve_without_removed(route):
         script = whole
         for name in removed:
-            # The arguments have short names here.
-            script = re.sub(rf"(?<=;){lines[name].partition('(')[0]}\([\w,.]*\);", "", script)
+            script = script.replace(lines[name].replace(" ", ""), "")
         route.fulfill(body=script, content_type="text/javascript")
 
     page.route(address, serve_without_removed)

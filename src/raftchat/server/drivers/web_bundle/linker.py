@@ -10,8 +10,7 @@ It takes these forms, at the start of a line, and rejects other module syntax wi
 While the global `$prelude` names a module, that is loaded too, and runs before the chunk.
 
 Exports are copied, not bound, so there is no `export let` and there are no cycles. An imported name is declared for
-the whole script, so no module may use a global of that name. Comments and spare white space go.
-Outside the chunks, the names that only one module sees are shortened.
+the whole script, so no module may use a global of that name. Comments and spare white space go; nothing is renamed.
 """
 
 from __future__ import annotations
@@ -20,12 +19,9 @@ import json
 import posixpath
 import re
 from collections import defaultdict
-from collections.abc import Callable, Container, Iterable, Mapping
-from functools import cache, partial
+from collections.abc import Callable, Iterable, Mapping
 
 from rjsmin import jsmin
-
-from raftchat.server.drivers.web_bundle.short_names import Edit, shortening_edits
 
 # Patterns are compiled at first use, not while a worker starts.
 _NAME = r"[\w$]+"
@@ -90,24 +86,22 @@ def link(
     `styles` is the address of a style sheet that each chunk waits for.
     """
     wanted: list[str] = []
-    read = cache(partial(_read_module, files))  # Many chunks have the same modules.
-    main = _Linker(files, read, {}, wanted if publish else None)
+    main = _Linker(files, {}, wanted if publish else None)
     for entry in entries:
         main.add(entry, ())
     chunks: dict[str, str] = {}
     while publish and wanted:
         if (name := wanted.pop()) not in chunks and name not in main.linked:
-            linker = _Linker(files, read, dict(main.linked), wanted)
+            linker = _Linker(files, dict(main.linked), wanted)
             linker.add(name, ())
             chunks[name] = publish(name, f"export default ($modules, $load) => {{\n{linker.script()}}};\n")
     tables = f"const $modules = {{}};\nconst $chunks = {json.dumps(chunks)};\nconst $styles = {json.dumps(styles)};\n"
     return minify("", tables + _LOADER) + main.script()
 
 
-def minify(name: str, source: str, *, is_module: bool = False) -> str:
-    """Return a script without its comments and spare white space, and a module with short names. Raises LinkError."""
-    script = _Module(name, source)
-    return script.minified(shortening_edits(script.code) if is_module else ())
+def minify(name: str, source: str) -> str:
+    """Return a script without its comments and spare white space. Raises LinkError."""
+    return _Module(name, source).minified()
 
 
 def resolve(file: str, reference: str) -> str:
@@ -138,8 +132,11 @@ class _Module:
             pairs.append((found[1], found[2] or found[1]))
         return pairs
 
-    def minified(self, edits: Iterable[Edit] = ()) -> str:
-        """Return the module's source without its comments and spare white space, and with these edits made."""
+    def minified(self, edits: Iterable[tuple[int, int, str]] = ()) -> str:
+        """Return the module's source without its comments and spare white space, and with these edits made.
+
+        Each edit replaces the source between a start and an end offset by a text.
+        """
         masks = [(start, end, _MASK) for start, end in self._literals]
         code: list[str] = []
         copied = 0
@@ -180,31 +177,14 @@ class _Module:
         return "".join(parts) + source[copied:]
 
 
-def _read_module(files: Mapping[str, bytes], name: str) -> _Module:
-    module = _Module(name, files[name].decode())
-    # Only on lines without indentation. Elsewhere the browser reports it, as a syntax error.
-    if "await" in module.code and (found := re.search(_TOP_LEVEL_AWAIT, module.code)):
-        raise module.error(found.end(), "cannot link top-level await")
-    return module
-
-
 class _Linker:
-    def __init__(
-        self,
-        files: Container[str],
-        read: Callable[[str], _Module],
-        linked: dict[str, _Module],
-        wanted: list[str] | None,
-    ) -> None:
+    def __init__(self, files: Mapping[str, bytes], linked: dict[str, _Module], wanted: list[str] | None) -> None:
         """`wanted` gets the modules that `import()` names."""
         self._files = files
-        self._read = read
         self._wanted = wanted
         self._shared: dict[str, tuple[str, str]] = {}
         """The imports that are declared once for the whole script: local name → module and exported name."""
         self.linked = linked
-        self._shortens = not linked
-        """Only the first script is worth the time that short names take."""
         self._definitions: dict[str, str] = {}
         """For each module of this script, the expression that runs it once and gives its exports."""
 
@@ -222,8 +202,11 @@ class _Linker:
     def add(self, name: str, importers: tuple[str, ...]) -> _Module:
         if name in self.linked:
             return self.linked[name]
-        module = self._read(name)
+        module = _Module(name, self._files[name].decode())
         source = module.source
+        # Only on lines without indentation. Elsewhere the browser reports it, as a syntax error.
+        if found := re.search(_TOP_LEVEL_AWAIT, module.code):
+            raise module.error(found.end(), "cannot link top-level await")
         imports, edits = [], []
         for keyword in re.finditer(_KEYWORD, module.code):
             start, call = keyword.start(), ""
@@ -235,8 +218,6 @@ class _Linker:
             else:
                 statement = _export(module, start)
             edits.append((start, statement.end(), call))
-        if self._shortens:
-            edits += shortening_edits(module.code)
         exports = ",".join(_property(public, local) for public, local in module.exports.items())
         # Two chunks may have the same module.
         body = f"{''.join(imports)}{module.minified(edits)}\nreturn{{{exports}}}"
