@@ -37,8 +37,10 @@ export type App = {
   setDrawer(open: boolean): void;
   showJoined(): void;
   showMembers(): void;
+  /** Opens the picker beside `opener`. `onPick` is not called if it is dismissed. */
+  pickEmoji(opener: Element, onPick: (emoji: string) => void): void;
   showMentions(): void;
   showRoomMenu(opener: HTMLElement, room: string): void;
   showSettings(): void;
-  showSwitcher(query: string): void;
+  showSwitcher(query?: string): void;
 };

@@ -15,6 +15,8 @@ const PATIENCE_MS = 2000;
 const SINGLE_NODE_PATIENCE_MS = 10_000;
 const FIRST_LOAD_ONLY = "X-First-Load-Only"; // this header marks a page that was cached without its on-demand files
 const ASSET_NAME = /[\w-]+\.[0-9a-f]{16}\.\w+/g;
+/** What is loaded on demand, but is of use without any node: three chunks, with their styles and texts. */
+const NEEDED_OFFLINE = /^(?:switcher|emoji-picker|location|views|catalog-[\w-]+)\./;
 const RING_MS = 45_000; // as on the server
 const RING_CHECK_MS = 3000;
 const ANY_ENCODING = { cacheName: CACHE, ignoreVary: true };
@@ -89,7 +91,7 @@ async function subscribeAgain() {
 
 /**
  * Stores the page and its files. The page comes last, so that the kept one always has them.
- * @param {Response} page @param {boolean} isFirstLoadOnly Leaves out what scripts load on demand.
+ * @param {Response} page @param {boolean} isFirstLoadOnly Leaves out what scripts load on demand, but for `NEEDED_OFFLINE`.
  */
 async function store(page, isFirstLoadOnly) {
   const cache = await caches.open(CACHE);
@@ -98,8 +100,10 @@ async function store(page, isFirstLoadOnly) {
   const names = new Set(text.match(ASSET_NAME));
   for (const name of names) {
     if (!(await cache.match(ASSETS + name, ANY_ENCODING))) await cache.add(ASSETS + name);
-    const asset = name.endsWith(".css") || (name.endsWith(".js") && !isFirstLoadOnly) ? await cache.match(ASSETS + name, ANY_ENCODING) : null;
-    for (const named of (await asset?.text())?.match(ASSET_NAME) ?? []) names.add(named);
+    const asset = name.endsWith(".css") || name.endsWith(".js") ? await cache.match(ASSETS + name, ANY_ENCODING) : null;
+    for (const named of (await asset?.text())?.match(ASSET_NAME) ?? []) {
+      if (!isFirstLoadOnly || name.endsWith(".css") || NEEDED_OFFLINE.test(named)) names.add(named);
+    }
   }
   const kept = new Response(text, { headers: page.headers });
   if (isFirstLoadOnly) kept.headers.set(FIRST_LOAD_ONLY, "true");
@@ -151,7 +155,8 @@ async function pageFor(event) {
 
 /** Its name has a hash of its content, so a kept one is never old. @param {Request} request */
 async function assetFor(request) {
-  return (await caches.match(request, ANY_ENCODING).catch(() => null)) ?? fetch(request);
+  // After any chunk has failed, the page asks for all others with a query.
+  return (await caches.match(request, { ...ANY_ENCODING, ignoreSearch: true }).catch(() => null)) ?? fetch(request);
 }
 
 worker.addEventListener("fetch", (/** @type {any} */ event) => {

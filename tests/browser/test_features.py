@@ -147,6 +147,46 @@ def test_escape_cancels_a_dialog_that_is_still_being_loaded(page):
 
 
 @pytest.mark.sampled(group="short")
+def test_keys_reach_the_search_dialog_and_the_emoji_picker_while_their_code_is_loading(new_context, node):
+    node.must_post("ops", "hello")
+    page, held = new_context().pages[0], {}
+    for name in ("switcher", "emoji-picker"):
+        page.route(f"**/assets/{name}.*", lambda route, _, name=name: held.update({name: route}))
+    visit(page, node)
+    expect(page.locator("#rooms")).to_contain_text("ops")
+    page.keyboard.press("Control+k")
+    page.keyboard.type("ops\n")
+    wait_for("their code is requested", lambda: page.title() and len(held) == 2)
+    held["switcher"].continue_()
+    expect(page.locator(".message .text")).to_have_text(["hello"])
+
+    page.click("#emoji")
+    page.keyboard.type("roc")
+    held["emoji-picker"].continue_()
+    expect(page.get_by_role("combobox", name="Search emoji")).to_have_value("roc")
+    page.keyboard.type("ket\n")
+    expect(page.locator("#message")).to_have_value("🚀")
+
+
+@pytest.mark.sampled(group="short")
+def test_file_is_not_uploaded_before_the_code_that_removes_locations_has_arrived(new_context, node):
+    register(node, "ada")
+    page, uploads = new_context().pages[0], []
+    page.route("**/assets/location.*", lambda route: route.abort())
+    page.on("request", lambda request: request.method != "GET" and "/files" in request.url and uploads.append(request))
+    visit_as(page, node, "ada")
+    with page.expect_file_chooser() as chooser:
+        page.get_by_role("button", name="Attach files").click()
+    chooser.value.set_files({"name": "a.txt", "mimeType": "text/plain", "buffer": b"a"})
+    again = page.get_by_role("button", name="Upload a.txt again")
+    expect(again).to_be_visible(timeout=20_000)
+    assert not uploads
+    page.unroute("**/assets/location.*")
+    again.click()
+    wait_for("the upload", lambda: page.title() and uploads)
+
+
+@pytest.mark.sampled(group="short")
 def test_short_page_begins_below_the_header_whatever_features_add(page):
     open_page(page, "appearance")
     head, shown = (page.locator(each).bounding_box() for each in ("#head", "#appearance-page"))

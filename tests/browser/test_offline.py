@@ -34,6 +34,10 @@ def test_borrowed_browser_keeps_its_draft_through_a_reload_without_the_only_serv
     expect(page.locator("#user")).to_be_hidden()
     page.fill("#message", "from the tunnel")
     page.reload()
+    for opener, dialog in (("#switch", "#switcher"), ("#emoji", ".emoji-picker")):
+        page.click(opener)
+        expect(page.locator(dialog)).to_be_visible()
+        page.keyboard.press("Escape")
     page.click("#to-create")
     expect(page.locator("#notice")).to_contain_text("could not be loaded, because no server answers")
     page.click("#send")

@@ -1,4 +1,4 @@
-// The ways to the code that reads a picture's pixels, which is no part of the first load.
+// The ways to the code that reads a picture's pixels and location, which is no part of the first load.
 
 import { loader, preload } from "../ui/on-demand.js";
 
@@ -9,6 +9,7 @@ export function lazyPictures(app) {
   const [loadGround, loadPreviews] = [loader(() => import("./ground.js")), loader(() => import("./thumbnail.js"))];
   preload(app, loadGround);
   preload(app, loadPreviews);
+  preload(app, loader(() => import("./location.js")));
   document.addEventListener("load", ({ target }) => {
     if (target instanceof HTMLImageElement && target.matches(POSTED)) loadGround().then((loaded) => loaded?.setGround(target));
   }, true);

@@ -2,8 +2,8 @@
 
 import { backoffMs } from "../raftchat-request.js";
 import { t } from "../text/i18n.js";
+import { notLoadedText } from "../ui/not-loaded.js";
 import { isCommonPicture } from "./kinds.js";
-import { isPhoto, withoutLocation } from "./location.js";
 
 const LOST = t("This browser no longer has the file. Attach it again.");
 const RETRIES_MAX = 2; // each tries every node; then it waits for the user, or for a new connection
@@ -37,6 +37,10 @@ export class Upload {
       this.#set({ state: "failed", problem: new Error(LOST) });
       return {};
     }
+    const again = () => this.#prepare(file, original);
+    const { isPhoto, withoutLocation } = await import("./location.js").catch(() => ({}));
+    // Nothing is sent before it has been searched for a location.
+    if (!withoutLocation) return { again };
     const isPicture = isPhoto({ name: file.Name, type: original.type });
     // If it cannot be read, its upload fails too, and says so.
     const cleaned = await withoutLocation(original).catch(() => null);
@@ -47,7 +51,7 @@ export class Upload {
     const shown = preview ?? (size.Width && isCommonPicture(file) && blob);
     this.#set({ size, thumbnail: shown ? URL.createObjectURL(shown) : "" });
     // Offline, the code that examines may be missing. Each attempt to send then asks for it again.
-    return { blob, preview, again: !examined && (() => this.#prepare(file, original)) };
+    return { blob, preview, again: !examined && again };
   }
 
   #set(change) {
@@ -77,7 +81,9 @@ export class Upload {
 
   async #send(signal) {
     this.#prepared = this.#prepared.then((prepared) => (prepared.again ? prepared.again() : prepared));
-    const { blob, preview } = await this.#prepared;
+    const { blob, preview, again } = await this.#prepared;
+    // Like a failure of the network, so that it is tried again.
+    if (!blob && again) throw Object.assign(new Error(notLoadedText()), { status: 0, passing: true, retryAfterMs: 0 });
     if (!blob) throw new Error(LOST);
     const { upload, shrink } = this.#io;
     const onProgress = (sent, total) => this.#set({ progress: total ? sent / total : 1, problem: null });

@@ -8,7 +8,7 @@ import { avatar } from "../ui/avatar.js";
 import { iconButton } from "../ui/controls.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
-import { isComposed, letterOf } from "../ui/keys.js";
+import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { asCommand, chipText, termOf, unfinishedFilter } from "./chips.js";
 import { firstGroups, messageOption, personOption, roomOptions } from "./found.js";
@@ -36,7 +36,6 @@ export class Switcher {
     this.#dialog = addDialog(store, "switcher", tc("noun", "Search"));
     this.#finder = new Finder(app, redraw);
     this.#findRooms = roomSearch(app.session);
-    addEventListener("keydown", (event) => this.#onShortcut(event));
     for (const topic of ["rooms", "presence", "people"]) store.on(topic, soon(redraw));
     store.on("rights", (room) => store.rooms.has(room) || this.#finder.drop(({ RoomName }) => RoomName === room));
     chat.on("deleted", (room, id) => this.#finder.drop(({ Post }) => Post.ID === id));
@@ -56,6 +55,11 @@ export class Switcher {
     this.#picked = resumed?.picked ?? "";
     this.#dialog.showModal();
     if (resumed) this.#field.select();
+    return this.#field;
+  }
+
+  showMentions() {
+    return this.show(`${MENTIONS} `);
   }
 
   get #field() {
@@ -64,13 +68,6 @@ export class Switcher {
 
   get #selected() {
     return Math.max(0, this.#options.findIndex(({ key }) => key === this.#picked));
-  }
-
-  #onShortcut(event) {
-    if (letterOf(event) !== "k" || !(event.ctrlKey || event.metaKey) || event.shiftKey || event.altKey) return;
-    event.preventDefault();
-    if (this.#dialog.open) this.#dialog.close();
-    else if (!this.#app.store.barred && !document.querySelector("dialog[open]")) this.show();
   }
 
   #type(text) {
@@ -225,7 +222,7 @@ export class Switcher {
         aria-label=${option.label} @click=${() => this.#choose(option)}>${option.view}</li>`;
     };
     const group = ([title, options]) =>
-      options.length > 0 && html`<ul role="group" aria-label=${title} class=${this.#text || this.#chips.length ? null : "titled"}>${options.map(row)}</ul>`;
+      options.length > 0 && html`<ul role="group" aria-label=${title}>${options.map(row)}</ul>`;
     const view = html`
       ${this.#chipsView()}
       <div class="asking">

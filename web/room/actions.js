@@ -13,7 +13,6 @@ import { hasMouse, permalink } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
 import { notLoadedText } from "../ui/not-loaded.js";
 import { reactionText, saveLabel } from "./conversation.js";
-import { pickEmoji } from "./emoji.js";
 import { quickReactions } from "./quick-reactions.js";
 
 export class MessageActions {
@@ -105,7 +104,7 @@ export class MessageActions {
 
   react({ ID }, opener) {
     const { room } = this.#timeline;
-    pickEmoji(opener, (emoji) => this.#setReaction(room, ID, emoji, true));
+    this.#app.pickEmoji(opener, (emoji) => this.#setReaction(room, ID, emoji, true));
   }
 
   toggleReaction(message, emoji) {

@@ -28,7 +28,7 @@ import { Toolbar } from "./toolbar.js";
 import { TEXT_MAX_BYTES, Writing } from "../writing/writing.js";
 import { Completion } from "./completion.js";
 import { quoted } from "./conversation.js";
-import { pickEmoji, toned } from "./emoji.js";
+import { toned } from "./emoji.js";
 import { emojiLabels } from "./emoji-labels.js";
 import { outgoing, pageCommandIn } from "./page-commands.js";
 import { namedEmoji } from "./suggestions.js";
@@ -530,7 +530,7 @@ export class Composer {
   #insertEmoji(opener) {
     // Chromium forgets the caret while a modal dialog is open.
     const { selectionStart, selectionEnd } = this.#field;
-    pickEmoji(opener, (emoji) => this.#replace(selectionStart, selectionEnd, emoji));
+    this.#app.pickEmoji(opener, (emoji) => this.#replace(selectionStart, selectionEnd, emoji));
   }
 
   #replace(start, end, text) {

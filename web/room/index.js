@@ -17,6 +17,7 @@ import { preloadOutsiders } from "../writing/lazy-outsiders.js";
 import { mountAnnouncer } from "./aloud.js";
 import { Composer } from "./composer.js";
 import { addToHeader } from "./header.js";
+import { mountLazyEmojiPicker } from "./lazy-emoji-picker.js";
 import { mountNextUnread } from "./next-unread.js";
 import { SideView } from "./side.js";
 import { RoomView } from "./view.js";
@@ -31,6 +32,7 @@ export function mountRoom(app) {
   app.beside = new SideView(page, app, view);
   const composerAt = (target) => (target.closest?.(".beside") && app.beside.composer) || composer;
   acceptDrops(app, composerAt);
+  mountLazyEmojiPicker(app);
   mountNextUnread(app);
   preloadOutsiders(app);
   addToHeader(app);
