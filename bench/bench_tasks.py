@@ -44,6 +44,8 @@ def fill(desk: Helpdesk, done: int) -> None:
         # As imports, which change the same rows, so that no job posts notices meanwhile.
         append([ImportTask(id, "open", yan, zoe).command(KEY) for id in ids.values()])
         append([ImportTask(id, "done", yan, zoe).command(KEY) for number, id in ids.items() if number not in left_open])
+    for _ in range((MANY - done) // 100):  # Both logs get as many messages, so that only the tasks differ.
+        append([question._replace(key=b"chatter")] * 100)
     raft.commit()
 
 
