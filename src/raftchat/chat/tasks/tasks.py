@@ -137,9 +137,10 @@ class Tasks(TablePart):
         if refusal := self.refusal(state, key, given):
             return refusal
         old, new = self.rows.get(key, given.id), self.result_of(state, key, given)
-        if new != old:
-            self._change(state, Changed(2 * entry.index, given.id, key), new)
-        if new is not None and new != old:
+        if new == old:
+            return None
+        self._change(state, Changed(2 * entry.index, given.id, key), new)
+        if new is not None:
             self._note_news(key, given.id, old or Task(), new, entry.index, given.by)
             if new.assignee == given.by != (old or Task()).assignee:
                 state.threads.follow(state, key, given.id, given.by)
