@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
@@ -9,7 +11,7 @@ from tests.browser.looks import PHONE, assert_accessible, looks_right
 from tests.browser.messages import Colleague, as_ada, choose, row
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_room, open_settings, show_sidebar, visit, visit_as
-from tests.support.nodes.cluster import Node
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
 
@@ -131,3 +133,44 @@ def test_a_guest_and_a_reader_of_an_archive_see_a_task_but_cannot_change_it(
         open_room(each, "general")
         expect(mark(row(each, asked))).to_contain_text("Ada")
         expect(mark(row(each, asked)).locator("button:enabled")).to_have_count(0)
+
+
+@pytest.mark.sampled(group="short")
+def test_a_long_thread_has_its_mark_at_the_end_too(new_context: NewContext, node: Node) -> None:
+    ben = Colleague(node, "Ben")
+    asked = ben.say("a question")
+    ben.do("PUT", f"/messages/{asked}/task", State="open")
+    for number in range(30):
+        ben.say(f"detail {number}", ReplyTo=asked, ThreadOnly=True)
+    page = as_ada(new_context().pages[0], node)
+    row(page, asked).get_by_role("button", name="30 replies").click()
+    page.press("#thread-scroll", "End")
+    last = mark(page.locator("#beside")).last
+    expect(last).to_be_in_viewport()
+    last.get_by_role("button", name="Mark as done").click()
+    for each in (last, mark(row(page, asked))):
+        expect(each).to_contain_text("Done")
+
+
+@pytest.mark.deep
+def test_tasks_are_taken_and_listed_through_a_failover(
+    new_context: NewContext, new_cluster: Callable[..., Cluster]
+) -> None:
+    cluster = new_cluster(3)
+    for node in cluster:
+        node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
+    home = cluster.start().leader()
+    ben = Colleague(next(node for node in cluster if node is not home), "Ben")
+    asked = ben.say("before")
+    ben.do("PUT", f"/messages/{asked}/task", State="open")
+    page = as_ada(new_context().pages[0], home)
+    page.click("#to-room-tasks")
+    expect(listed(page)).to_have_text(["before"])
+    home.kill()
+    control(row(page, asked), "Take").click()
+    expect(control(page.locator("#beside"), "Ada")).to_be_visible(timeout=30_000)
+    ben.do("PUT", f"/messages/{ben.say('after')}/task", Assignee="Ada")
+    expect(page.locator("#to-room-tasks")).to_have_text("2 open")
+    expect(page.locator("#to-tasks")).to_have_text("Tasks 2")
+    page.click("#to-tasks")
+    expect(page.locator("#tasks-page .result p")).to_have_text(["after", "before"])

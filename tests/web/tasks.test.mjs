@@ -49,7 +49,7 @@ function listed(context) {
   return { ...shown, asked, listing, answer, ids: () => listing.rows.map(({ Post }) => Post.ID) };
 }
 
-test("a slow room list does not replace the count that the stream has told, until the next connection", (context) => {
+test("a slow room list does not replace the count that the stream has told, until the stream breaks", (context) => {
   const { app, world, store } = page(context);
   const list = new RoomList(store, app.chat, { unread: { listed() {} } });
   const countAfterList = (OpenTasks) => {
@@ -59,7 +59,7 @@ test("a slow room list does not replace the count that the stream has told, unti
   assert.equal(countAfterList(2), 2);
   world.socket.says({ RoomName: "ops", OpenTasks: 3 });
   assert.equal(countAfterList(2), 3);
-  world.socket.says(HELLO);
+  world.socket.breaks();
   assert.equal(countAfterList(undefined), 0);
 });
 
@@ -86,6 +86,15 @@ test("a burst of changes costs one more reading, and a room's changes none", asy
   await answer([]);
   await answer([]);
   world.socket.says({ RoomName: "ops", OpenTasks: 3 });
+  assert.equal(asked.length, 2);
+});
+
+test("a list is read again if the stream has left out one of its rooms", async (context) => {
+  const { world, asked, answer } = listed(context);
+  await answer([row(1, "far")]);
+  world.socket.says({ Missed: { Rooms: ["other"], AsOf: 5 } });
+  assert.equal(asked.length, 1);
+  world.socket.says({ Missed: { Rooms: ["far"], AsOf: 5 } });
   assert.equal(asked.length, 2);
 });
 

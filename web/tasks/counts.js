@@ -19,6 +19,6 @@ export function followCounts({ store, chat }) {
     store.changed("tasks", RoomName);
     store.changed("header");
   });
-  chat.on("hello", () => store.rooms.forEach((room) => (room.areTasksLive = false)));
+  chat.on("state", () => store.rooms.forEach((room) => (room.areTasksLive = false)));
   return mine;
 }

@@ -11,6 +11,8 @@ import { html } from "../ui/render.js";
 import { followCounts } from "./counts.js";
 import { markView } from "./mark.js";
 
+const NEAR_REPLIES = 3; // so few leave the first message in view
+
 /** @param {import("../app.js").App} app */
 export function mountTasks(app) {
   const { store } = app;
@@ -24,6 +26,11 @@ export function mountTasks(app) {
     !message.Task && !message.Thread && mayCurate(store, room) && { label: t("Make a task"), icon: "task", run: () => act("make", room, message) },
   ], 15);
   slots.messageMarks.add((message, room, tabIndex) => markView(store, act, message, room, tabIndex));
+  // Whoever has just answered is at the end of the thread, and far from its first message.
+  slots.timelineFooters.add(({ thread, quotes, room }) => {
+    const first = thread && quotes.get(thread);
+    return first?.Replies > NEAR_REPLIES && markView(store, act, first, room);
+  });
 
   slots.pages.add({ name: "tasks", title, load: async (draw) => new (await load()).TasksPage(app, draw, mine) });
   slots.sidebarEntries.add(() => html`<button id="to-tasks" type="button" aria-current=${store.shown === "tasks" ? "page" : null}

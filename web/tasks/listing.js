@@ -50,6 +50,10 @@ export class Listing {
       // A resumed stream does not repeat everything, such as the loss of a room.
       chat.on("hello", this.refresh),
       chat.on("reset", this.refresh),
+      // The stream brings a room that the user has not joined only from when it is shown.
+      chat.on("frame", (/** @type {Partial<import("../protocol.js").MissedFrame>} */ { Missed }) => {
+        if (Missed && this.rows?.some(({ RoomName }) => Missed.Rooms.includes(RoomName))) this.refresh();
+      }),
     ];
     /** Resolves after the first reading. */
     this.loaded = this.refresh();
