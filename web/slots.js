@@ -90,7 +90,7 @@ export const slots = {
   messageControls: new Slot(),
   /** @type {Slot<(message: Partial<Message>, tabIndex: number) => View>} Below a message's text. Drawn again only when the message changes. */
   messageParts: new Slot(),
-  /** @type {Slot<(message: Message, room: string, tabIndex: number) => View>} In a timeline, above a message's reactions. Drawn again only when the message changes. */
+  /** @type {Slot<(message: Message, room: string, tabIndex: number) => View>} In a timeline, above a message's reactions. Drawn again only when the message changes, or an item is added. */
   messageMarks: new Slot(),
   /** @type {Slot<(timeline: import("./state/timeline.js").Timeline) => View>} Below the last message. */
   timelineFooters: new Slot(),

@@ -36,7 +36,7 @@ def test_a_task_is_made_assigned_done_and_removed_by_keyboard_with_undo(new_cont
     note = page.locator("#snackbar")
     expect(header).to_have_count(0)
     choose(message, "Make a task")
-    expect(header).to_have_text("1 open")
+    expect(header).to_have_accessible_name("Tasks 1 open")
 
     control(message, "Take").press("Enter")
     expect(control(message, "Ada")).to_be_focused()
@@ -96,7 +96,7 @@ def test_a_support_room_is_switched_on_and_worked_off_on_a_phone(new_context: Ne
     wait_for("the setting", lambda: ben.do("GET", "/settings").json().get("TaskPerThread"))
     page.go_back()
     first, second = ben.say("first question"), ben.say("second question")
-    expect(page.locator("#to-room-tasks")).to_have_text("2 open")
+    expect(page.locator("#to-room-tasks")).to_have_accessible_name("Tasks 2")
     looks_right(page)
 
     page.tap("#to-room-tasks")
@@ -111,6 +111,11 @@ def test_a_support_room_is_switched_on_and_worked_off_on_a_phone(new_context: Ne
     page.go_back()
     page.fill("#message", "my own question")
     page.tap("#send")
+    own = page.locator("#log [data-id]", has_text="my own question")
+    control(own, "Take").tap()
+    expect(page.locator("#snackbar")).to_contain_text("You took the task.")
+    assert page.locator("#snackbar p").bounding_box()["y"] < 100, "it covers the mark"
+    page.get_by_role("button", name="Undo").tap()
     show_sidebar(page)
     page.tap("#to-tasks")
     page.get_by_role("button", name="Waiting for others 1").tap()
@@ -170,7 +175,7 @@ def test_tasks_are_taken_and_listed_through_a_failover(
     control(row(page, asked), "Take").click()
     expect(control(page.locator("#beside"), "Ada")).to_be_visible(timeout=30_000)
     ben.do("PUT", f"/messages/{ben.say('after')}/task", Assignee="Ada")
-    expect(page.locator("#to-room-tasks")).to_have_text("2 open")
+    expect(page.locator("#to-room-tasks")).to_contain_text("2 open")
     expect(page.locator("#to-tasks")).to_have_text("Tasks 2")
     page.click("#to-tasks")
     expect(page.locator("#tasks-page .result p")).to_have_text(["after", "before"])

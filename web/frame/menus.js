@@ -60,9 +60,11 @@ export function showRoomMenu(app, opener, name) {
   };
   const showJoined = () => {
     enter();
-    app.showJoined();
+    if (room.role) app.showMembers();
+    else app.showJoined();
   };
-  const people = isNarrow() && store.account && !room.role && { label: t("People in this room"), icon: "users", run: showJoined };
+  // A phone's header has the members' button only while no tasks need its place.
+  const people = isNarrow() && store.account && (!room.role || (room.openTasks && !room.direct)) && { label: t("People in this room"), icon: "users", run: showJoined };
   const settings = { label: t("Room settings"), icon: "gear", run: openSettings };
   const membership = room.joined
     ? { label: t("Leave room"), icon: "leave", danger: true, run: () => leave(app, name) }

@@ -80,7 +80,7 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
   const summary = Replies > 0 && !thread ? context.app.threads.summary(message) : null;
   if (summary) looks.push(JSON.stringify(summary), context.now.getDate());
   const layout = slots.messageControls.first({ timeline, key, message, tabIndex });
-  return memo([message, layout, room, me, people.revision, teamLists.revision, parent, actions.mayReact, actions.mayPin, ...quoteInputs(linked), ...looks], () => {
+  return memo([message, layout, room, me, people.revision, teamLists.revision, parent, actions.mayReact, actions.mayPin, slots.messageMarks.items.length, ...quoteInputs(linked), ...looks], () => {
     const posted = new Date(PostedAt);
     const chips = Reactions?.filter(({ Emoji }) => !slots.shownReactions.first(message, Emoji));
     const quote = quotes > 0 && quoteView(quotes, parent, actions, tabIndex);

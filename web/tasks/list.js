@@ -7,7 +7,6 @@ import { t, tc } from "../text/i18n.js";
 import { permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
-import { act } from "./actions.js";
 import { Listing } from "./listing.js";
 import { markView } from "./mark.js";
 
@@ -112,7 +111,7 @@ export class TaskList {
     return html`<li data-task=${Post.ID}>
       <a class="result" id="task-${Post.ID}" href=${permalink(room, Post.ID)} @click=${open}>${messageOption(app, row, !this.#room).view}</a>
       <div class="task-line">
-        ${markView(app.store, (...given) => act(app, ...given), Post, room)}
+        ${markView(app, Post, room)}
         ${Post.Replies && html`<small>${repliesText(Post.Replies)}</small>`}
       </div>
     </li>`;
