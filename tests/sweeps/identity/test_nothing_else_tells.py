@@ -87,6 +87,7 @@ def bustle(company, round):
         for path in (f"messages/{id}/reactions/👍", f"pins/{id}", f"messages/{id}/task"):
             must("PUT", f"/rooms/{room}/{path}", zoe)
         must("PUT", f"/rooms/{room}/topic", zoe, {"Topic": f"secrettopic{round}"})
+        must("PUT", f"/rooms/{room}/note", zoe, {"Text": f"hello secretnote{round}", "Overwrite": True})
         must("POST", f"/rooms/{room}/typing", zoe)
         poll = must("POST", f"/rooms/{room}/polls", zoe, {"Question": "secretpoll", "Options": ["yes", "no"]})["ID"]
         must("PUT", f"/rooms/{room}/messages/{poll}/reactions/1️⃣", zoe)
@@ -131,7 +132,8 @@ def walk_routes(company, token, room, user, text="hi"):
     body |= {"Password": PASSWORD, "Offer": "x", "Context": room, "URL": "", "DoneID": id, "Marks": "slack"}
     body |= {"Question": text, "Options": ["yes", "no"], "Section": "own", "Sections": [], "Closed": True}
     body |= {"Missed": True, "Email": "eve@example.org", "UrgentFor": ""}
-    texts = {"q": "hello", "at": "2001-01-01T00:00:00Z", "time": "2001-01-01T00:00:00Z", "ids": id}
+    body |= {"Text": "t", "Base": ""}
+    texts = {"q": "hello", "notes": "true", "at": "2001-01-01T00:00:00Z", "time": "2001-01-01T00:00:00Z", "ids": id}
     for route, _ in sorted(declared_routes(), key=lambda each: each[0].method != "GET"):
         path = re.sub(r"{(\w+)[^}]*}", lambda found: quote(str(values.get(found[1], "x"))), route.path)
         if route.request in ("POST /logout", "GET /openapi.json"):
@@ -179,7 +181,7 @@ def test_the_walk_gets_past_the_checks_of_the_requests(company):
 def test_the_walk_finds_the_words_for_a_member(company):
     found = set().union(*(met(company, answer) for _, answer in walk_routes(company, company.bob, "xqpublic", "xqzoe")))
     assert found >= {"secretedit", "secretname1", "secrettopic1", "secrettitle1", "secrethook", "xqgroup", "xqbot"}
-    assert found >= {"secretpoll", "secretreminder"}
+    assert found >= {"secretpoll", "secretreminder", "secretnote1"}
 
 
 @pytest.mark.sampled(1)
@@ -244,7 +246,7 @@ def test_slacks_methods(company):
 
 
 def walk_tools(company, token, room):
-    values = {"RoomName": room, "Query": "hello", "Message": "hi", "Emoji": "👍"}
+    values = {"RoomName": room, "Query": "hello", "Message": "hi", "Emoji": "👍", "Text": "t", "Base": ""}
     for name, tool in TOOLS.items():
         described = next(each for each in call(company, token, "tools/list")[1]["tools"] if each["name"] == tool.name)
         arguments = {field: values.get(field, company.marked) for field in described["inputSchema"].get("required", ())}
