@@ -93,6 +93,20 @@ def test_keyboard_clears_inbox_and_rooms_and_undoes_each_step(new_context: NewCo
 
 
 @pytest.mark.sampled(group="short")
+def test_done_on_a_rooms_only_message_leaves_its_threads_in_the_unread_rooms(
+    new_context: NewContext, node: Node
+) -> None:
+    holiday = Holiday(new_context(), node)
+    holiday.ada("PUT", "/me/rooms/finance", ReadID=holiday.vendor)
+    holiday.say("finance", "@all more cake")
+    open_page(holiday.page, "inbox")
+    holiday.rows.filter(has_text="more cake").get_by_role("button", name="Done").click()
+    expect(holiday.page.locator("#inbox-note")).to_contain_text("The room stays unread.")
+    holiday.page.click("#inbox-rooms")
+    expect(holiday.rows.first).to_contain_text("We take Paylo")
+
+
+@pytest.mark.sampled(group="short")
 def test_thumb_clears_rooms_by_swipe_or_button(new_context: NewContext, node: Node) -> None:
     holiday = Holiday(new_context(viewport={"width": 390, "height": 844}, has_touch=True, is_mobile=True), node)
     page, rooms = holiday.page, ["kitchen", "ops", "finance", "legal"]

@@ -12,6 +12,8 @@ import { CardBody } from "./card-body.js";
 import { doneButton, lineView, questionView, signView, timeView } from "./lines.js";
 import { leadOf } from "./ranks.js";
 
+const LOOKED_AT = 50; // messages
+
 /**
  * @typedef {import("./conversations.js").Conversation} Conversation
  * @typedef {import("./conversations.js").Item} Item
@@ -86,7 +88,7 @@ export class Card {
     const show = (/** @type {boolean} */ Read) => {
       for (const item of this.conversation.items) if (ids.has(item.Post.ID)) item.Read = Read;
     };
-    if (this.isWhole || (unread <= items.length && !some)) {
+    if (this.isWhole || (unread <= items.length && !some && !(await this.#hasUnseenReplies(last)))) {
       // An undo must also bring back the replies that are not loaded.
       const readID = thread && this.#mayHaveMore ? await threads.start(room, thread) : null;
       const undo = this.#markRead(last, readID);
@@ -97,6 +99,18 @@ export class Card {
     await inbox.markDone(room, last);
     show(true);
     return { text, undo: () => inbox.markDone(room, doneID).then(() => show(false)) };
+  }
+
+  /**
+   * Whether the room has new replies below an ID that stay in their threads. Its read mark would take them out of the
+   * unread rooms. Without an answer it is false, so that "Done" works offline.
+   * @param {number} last
+   */
+  async #hasUnseenReplies(last) {
+    const [{ store, chat, threads }, { room }] = [this.#app, this.conversation];
+    const page = await chat.messages(room, { after: roomOf(store, room).readID }, LOOKED_AT).catch(() => null);
+    const before = page?.messages.filter(({ ID }) => ID < last) ?? [];
+    return before.length === LOOKED_AT || before.some((each) => each.ThreadOnly && each.User !== store.name && !threads.isRead(room, each));
   }
 
   /**

@@ -21,8 +21,8 @@ export function mountKeys(page, actions) {
   page.addEventListener("keydown", (event) => {
     const [target, letter] = [/** @type {Element} */ (event.target), letterOf(event).toUpperCase()];
     if (event.altKey || event.shiftKey || event.defaultPrevented || target.closest("input, textarea, select, dialog, [role=menu]")) return;
-    // Ctrl+Z undoes too.
-    if ((event.ctrlKey || event.metaKey) && letter !== UNDO_KEY) return;
+    // Ctrl+Z undoes too, unless something else has just offered it, such as a task in an open row.
+    if ((event.ctrlKey || event.metaKey) && (letter !== UNDO_KEY || document.querySelector("#snackbar [aria-keyshortcuts]"))) return;
     const step = target.closest(".opened") ? 0 : { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (!step && letter !== DONE_KEY && letter !== UNDO_KEY) return;
     event.preventDefault();
