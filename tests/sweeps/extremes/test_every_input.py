@@ -53,6 +53,7 @@ BODIES = {
     "put /me/threads/{room}/{id}": {"Following": True},
     "post /rooms/{room}/polls": {"Options": ["yes", "no"]},
     "put /rooms/{room}": {"Private": True, "Keep": ["bob"]},
+    "put /rooms/{room}/note": {"Overwrite": True},
     "put /rooms/{room}/settings": {"Title": "Hall"},
     "put /team/default-rooms": {"Rooms": ["hall"]},
     "put /team/audit-limit": {"MaxDays": 365},
@@ -327,6 +328,8 @@ def try_tools(team, extremes):
         usual = extremes.usual(tool["inputSchema"])
         if tool["name"] == "list_missing":
             usual["ID"] = team.must("POST", "/rooms/hall", {"Message": "sign", "Confirm": True})["ID"]
+        if tool["name"] == "edit_note":
+            usual["Base"] = ""
         assert accepts(usual), tool["name"]
         if is_sampled(tool["name"]):
             extremes.try_all(tool["inputSchema"], usual, accepts)
