@@ -25,6 +25,7 @@ ROWS = {
     "Mail": "mailboxes mail_queue",
     "Settings": "person_settings quiet markup sections groups access my_rooms read_before done_marks threads saved",
     "Rooms": "topics room_settings trash emoji member_rights",
+    "Notes of rooms": "notes",
     "Audit log": "audit downloads",
 }
 """The parts that each row of the page's table covers."""
