@@ -425,7 +425,8 @@ def incoming_mail(walker: Walker, team: Team) -> None:
     url = team.ask("POST", "/rooms/ταχυδρομείο/hooks", Label=WORD)["URL"]
     for each in (f"Message-ID: <1@x>\n\n{WORD}", f"In-Reply-To: <1@x>\n\n{WORD}\n> {WORD}"):
         httpx2.post(url, content=f"From: {WORD}\nSubject: {WORD}\n{each}", headers=AS_MAIL, timeout=60)
-    with walker.excusing(["From:", "original.eml"]):
+    with walker.excusing(["From", "original.eml"]):
+        arrive(walker, team, ADMIN)
         in_room(walker, "ταχυδρομείο")
         walker.click("#log .mail-text summary", "#log .mail-text blockquote")
         walker.click("#log [data-act=replies]", "#beside .not-mailed")
