@@ -165,7 +165,7 @@ COMMANDS += (
     Command(KIND_POST, b"kept", b'"BuiltInCall":{"State":"open"},"User":"ann","Message":"Call"'),
 )
 COMMANDS += (bucket.Claim("https://s3.example.org/chat", "team", 0, "claim", "", 0, 1000).command(),)
-ONLY_ROWS = ["saved", "threads"]
+ONLY_ROWS = ["saved", "threads", "mail_threads"]
 STATELESS = ["clock", "restores", "time_corrections", "downloads", "migrations"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
 
@@ -221,7 +221,7 @@ def test_an_encoded_state_is_equal() -> None:
     assert digest(found) == digest(state)
     assert not differences(digest(found), digest(state))
     assert all(value for value in vars(state).values() if isinstance(value, int)), "it has something of everything"
-    assert [name for name, held in zip(REST, digest(state).rest, strict=True) if not held] == ONLY_ROWS + STATELESS
+    assert {name for name, held in zip(REST, digest(state).rest, strict=True) if not held} == {*ONLY_ROWS, *STATELESS}
 
 
 @pytest.mark.parametrize("space", [Space.CHANGE_OF_MESSAGE, Space.CONVERSATION, Space.THREAD, Space.SAVED_BY_ACCOUNT])
