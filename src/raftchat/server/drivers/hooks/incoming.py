@@ -67,7 +67,7 @@ _SLACK = "slack"
 _REASONS = {
     "message_empty": "The payload has nothing to show in a format that hooks know.",
     "body_wrong_type": "The payload is not a JSON object.",
-    "invalid_json": f"The body is neither JSON nor a form with JSON in `payload`. A mail needs the type {MAIL_TYPE}.",
+    "invalid_json": "The body is neither JSON nor a form with JSON in `payload`.",
     "body_unknown_member": "The payload asks for what a hook cannot do, such as a private message or a dry run.",
     "message_not_found": "`thread_ts` or `thread_id` names no message of the hook's room.",
     "body_too_large": "The body is too large.",
