@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Container, Iterable, Sequence
 from typing import Protocol
 
@@ -220,8 +221,17 @@ def _apply_rightful(state: ChatState, source: Source, last_index: int, runs: Seq
     rich = [index for run in runs for index in run.referring]
     if watched := state.room_settings.watched:
         judged = [index for run in runs if run.kind == KIND_POST and run.key in watched for index in run.indexes]
-        refused = {at for at in sorted(judged) if not _admits(state, source.entries(at, at)[0])}
-        rich = [index for index in rich if index not in refused]
+        waiting = deque(sorted(rich))
+        for index in sorted(judged):
+            # In the log's order, or the state would depend on the batches: an admitted post may open a task, and a
+            # room's first task or reply gives it the next number (`conversation/store.py`).
+            earlier = []
+            while waiting and waiting[0] < index:
+                earlier.append(waiting.popleft())
+            _apply_members_at(state, source, earlier)
+            if not _admits(state, source.entries(index, index)[0]) and waiting and waiting[0] == index:
+                waiting.popleft()
+        rich = list(waiting)
     _apply_members_at(state, source, rich)
 
 

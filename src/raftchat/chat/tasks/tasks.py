@@ -196,8 +196,7 @@ class Tasks(TablePart):
     def _store(self, key: bytes, id: int, task: Task | None, index: int) -> None:
         old, room = self.rows.stored(key, id), self.rooms.get(key, RoomTasks())
         self.rows.replace(key, id, old, task)
-        # The posts of a batch are applied before its replies, so `index` may go back.
-        self.rooms[key] = RoomTasks(room.open + _is_open(task) - _is_open(old), max(room.changed_at, index))
+        self.rooms[key] = RoomTasks(room.open + _is_open(task) - _is_open(old), index)
         if task is None:
             self.news.pop((key, id), None)
         self._journal.note(TaskChanged(key, frozenset(one for each in (old, task) if each for one in each.roles)))
