@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
-from tests.browser.looks import PHONE, assert_accessible, looks_right
+from tests.browser.looks import PHONE, assert_accessible, looks_right, photograph
 from tests.browser.messages import Colleague, as_ada, choose, row
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_room, open_settings, show_sidebar, visit, visit_as
@@ -155,6 +155,34 @@ def test_a_long_thread_has_its_mark_at_the_end_too(new_context: NewContext, node
     last.get_by_role("button", name="Mark as done").click()
     for each in (last, mark(row(page, asked))):
         expect(each).to_contain_text("Done")
+    photograph(page, "task-in-long-thread")
+    assert_accessible(page)
+
+
+@pytest.mark.sampled(group="short")
+def test_on_a_phone_a_task_displaces_neither_rows_nor_the_name_of_a_private_room(
+    new_context: NewContext, node: Node
+) -> None:
+    register(node, "Ada")
+    ada = device(node, "Ada")
+    ada("PUT", "/rooms/marketing", Private=True)
+    asked = ada("POST", "/rooms/marketing", Message="a question").json()["ID"]
+    ada("PUT", f"/rooms/marketing/messages/{asked}/task", Assignee="Ada")
+    page, held = new_context(**PHONE).pages[0], list[Route]()
+    page.route("**/assets/views.*.js", lambda route: held.append(route))
+    message = row(visit_as(page, node, "Ada", "/#/marketing"), asked)
+    expect(message.locator(".task-mark")).to_have_text("Task")
+    before = message.bounding_box()["height"]
+    wait_for("the mark's code is requested", lambda: page.title() and held)
+    held[0].continue_()
+    expect(control(message, "Ada")).to_be_visible()
+    assert message.bounding_box()["height"] == before
+    photograph(page, "task-in-private-room")
+    assert page.locator("#title").evaluate("title => title.scrollWidth <= title.clientWidth")
+    page.tap("#to-settings")
+    for label in ("More…", "People in this room"):
+        page.get_by_role("menuitem", name=label).tap()
+    expect(page.locator("#members-dialog")).to_be_visible()
 
 
 @pytest.mark.deep

@@ -135,6 +135,18 @@ test("a change is repeated through a failover, and names whoever was quicker", a
   assert.deepEqual(world.requests.map(({ body }) => body), Array(2).fill('{"Assignee":"ada"}'));
 });
 
+test("Undo brings back a removed task without an assignee who has left, and says so", async (context) => {
+  const { app, world } = page(context);
+  const sent = send(app, "ops", 7, removing({ State: "open", Assignee: "bob" }).back);
+  await world.settle();
+  world.request.answer(409, { code: "assignee_unfit" });
+  await world.settle();
+  await world.settle();
+  assert.equal(world.request.body, '{"State":"open"}');
+  world.request.answer(200, { State: "open" });
+  assert.notEqual((await sent).error, "");
+});
+
 test("Undo restores the assignee, and replaces only the one that the user chose", () => {
   const task = { State: "done", Assignee: "bob" };
   const { to, back } = assigning(task, "eve", "ada");

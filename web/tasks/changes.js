@@ -45,6 +45,8 @@ export async function send({ store, chat, session }, room, id, fields) {
     try {
       await (fields ? chat.setTask({ room, id, ...fields }) : chat.removeTask({ room, id }));
     } catch (/** @type {any} */ problem) {
+      // A removed task comes back even if its assignee cannot. The error then says why nobody has it.
+      if (problem.code === "assignee_unfit" && fields?.state) await chat.setTask({ room, id, state: fields.state });
       if (problem.code !== "task_taken") throw problem;
       holder = problem.values.assignee;
     }

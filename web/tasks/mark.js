@@ -30,8 +30,9 @@ export function markView(app, message, room, tabIndex = 0) {
   if (!message.Task) return null;
   const [{ store }, { State, Assignee }] = [app, message.Task];
   const isDone = State === "done";
-  // In a room for announcements, the assignee may too.
-  const may = mayCurate(store, room) || (Assignee === store.account?.User && Assignee && !store.rooms.get(room)?.archived);
+  const mayMake = mayCurate(store, room);
+  // In a room for announcements, the assignee may change it too. But they could not undo its removal.
+  const may = mayMake || (Assignee === store.account?.User && Assignee && !store.rooms.get(room)?.archived);
   // Each button keeps its element when the task changes, and so the focus. The second half of a double click would
   // undo the first, or hit what has taken its place.
   const button = (/** @type {import("./actions.js").Action} */ action, /** @type {string} */ label, /** @type {unknown} */ content) => html`
@@ -46,6 +47,6 @@ export function markView(app, message, room, tabIndex = 0) {
     <span>${isDone ? /* Translators: the state of a task */ tc("task", "Done") : /* Translators: the state of a task, not a verb */ tc("task", "Open")}</span>
     ${Assignee ? button("assign", t("Assign…"), [avatar(Assignee), nameView(Assignee)]) : isFree && button("take", t("Assign to me"), tc("task", "Take"))}
     ${isFree && button("assign", t("Assign…"), icon("user"))}
-    ${may && button("remove", t("Remove task"), icon("close"))}
+    ${mayMake && button("remove", t("Remove task"), icon("close"))}
   </div>`;
 }
