@@ -73,7 +73,7 @@ def test_rooms_are_titled_archived_announced_and_found_by_keyboard(new_context: 
     page.press("#settings-name", "Enter")
     page.keyboard.type("Launch\n")
     expect(page.locator("#settings-title")).to_have_text("Settings for Launch")
-    with page.expect_response(lambda answer: answer.request.method == "PUT") as saved:
+    with page.expect_response(lambda answer: answer.request.method == "PUT" and "/settings" in answer.url) as saved:
         page.get_by_label("Announcements only").press("Space")
     assert saved.value.json()["Announcements"]
     expect(page.locator("#settings-status")).to_have_text("Saved.")
