@@ -13,7 +13,7 @@ import webencodings
 
 FIELD_MAX = 16_000
 """The characters that are read of one header field."""
-_ENCODED_WORD = r"=\?[\w.:*-]{1,40}\?[bBqQ]\?[^?]*\?="
+_ENCODED_WORD = r"=\?[\w.:*-]{1,40}\?[bBqQ]\?[\t ->@-~]*\?="
 _ENCODED_WORDS = re.compile(rf"{_ENCODED_WORD}(?:\s*{_ENCODED_WORD})*", re.ASCII)
 _LINE_END = re.compile("\r\n?|[\x0b\x0c\x85\u2028\u2029]")
 _UNSEEN = re.compile("[\x00-\x08\x0e-\x1f\x7f-\x9f\xad\u034f\u200b\u202a-\u202e\u2066-\u2069\ufeff\ud800-\udfff]")
@@ -62,17 +62,20 @@ def content_of(part: Message) -> bytes:
 
 def text_of(part: Message) -> str:
     """Return the content of a text part."""
-    content, charset = content_of(part), part.get_content_charset()
-    if not charset and part.get_content_subtype() == "html" and (meta := _META_CHARSET.search(content, 0, 4096)):
-        charset = meta[1].decode()
-    return cleaned(decoded(content, charset))
+    return cleaned(decoded(content_of(part), _charset_of(part)))
+
+
+def _charset_of(part: Message) -> str | None:
+    if (charset := part.get_content_charset()) or part.get_content_subtype() != "html":
+        return charset
+    return meta[1].decode() if (meta := _META_CHARSET.search(content_of(part), 0, 4096)) else None
 
 
 def with_8_bits(value: str, mail: Message) -> str:
-    """Decode the bytes above 127 in a header's value. Old programs write them in the character set of the text."""
-    if value.isascii():
+    """Decode a header's bytes above 127, and ISO 2022's escapes. Old programs use the character set of the text."""
+    if value.isascii() and "\x1b" not in value:
         return value
-    charset = next(filter(None, mail.get_charsets()), None)
+    charset = next(filter(None, map(_charset_of, mail.walk())), None)
     return decoded(value.encode(errors="surrogateescape"), charset)
 
 

@@ -39,7 +39,8 @@ def read_mail(source: BinaryIO, order: Order) -> tuple[ReadMail, list[bytes]]:
     files: list[File] = []
     notes = [_UNREADABLE]
     if not order.is_head_only:
-        contents = Contents(mail := _parsed(source))
+        mail = _parsed(source)
+        contents = Contents(mail, mail)
         own = _lines_of(contents.text)
         own, history = split_history(own) if header.is_answer(head) else (own, [])
         own += _lines_of("\n\n".join(contents.forwarded), after=own)

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from raftchat.mail_text.decoding import POLICY, cleaned, content_of, decoded, field, text_of, with_8_bits, words_of
 from raftchat.mail_text.html_text import text_of_html
+from raftchat.mail_text.result import ORIGINAL_NAME
 
 _SIGNATURES = frozenset(("application/pgp-signature", "application/pkcs7-signature", "application/x-pkcs7-signature"))
 """They can be checked only in the original."""
@@ -32,7 +33,9 @@ class File(NamedTuple):
 class Contents:
     """The texts and the files of a part and of all parts in it."""
 
-    def __init__(self, part: Message) -> None:
+    def __init__(self, part: Message, mail: Message) -> None:
+        """`mail` is the part itself, or the mail that it is in."""
+        self._mail = mail
         self.texts: list[str] = []
         self.forwarded: list[str] = []
         """The texts of the mails that are attached to it."""
@@ -50,7 +53,7 @@ class Contents:
             return
         children = [child for child in part.get_payload() if isinstance(child, Message)]
         if kind == "multipart/alternative" and children:
-            self._add_best([Contents(child) for child in children])
+            self._add_best([Contents(child, self._mail) for child in children])
         elif kind in _MAILS and children:
             self._add_mail(_unwrapped(part, children[0]))
         elif part.get_content_maintype() == "message":  # A report, which consists of header fields.
@@ -60,7 +63,7 @@ class Contents:
                 self._add(child)
 
     def _add_leaf(self, part: Message) -> None:
-        kind, name = cleaned(part.get_content_type()), _name_of(part)
+        kind, name = cleaned(part.get_content_type()), _name_of(part, self._mail)
         is_attached = part.get_content_disposition() == "attachment"
         # A multipart whose boundary is missing has all of its content as text.
         is_text = kind in _TEXTS or part.get_content_maintype() == "multipart"
@@ -72,6 +75,7 @@ class Contents:
         elif kind not in _SIGNATURES:
             stem = "picture" if kind.startswith("image/") else "attachment"
             name = name or stem + (mimetypes.guess_extension(kind) or "")
+            name = f"attached {name}" if name.lower() == ORIGINAL_NAME else name
             self.files.append(File(name, kind, content_of(part), "content-id" in part and not is_attached))
 
     def _add_best(self, versions: list[Contents]) -> None:
@@ -85,7 +89,7 @@ class Contents:
             self.files += version.files
 
     def _add_mail(self, mail: Message) -> None:
-        inner = Contents(mail)
+        inner = Contents(mail, mail)
         fields = (f"{name}: {value}" for name in ("From", "Date", "Subject", "To") if (value := field(mail, name)))
         self.forwarded += ["\n".join(("---", "Attached mail", *fields, "", inner.text)), *inner.forwarded]
         self.files += inner.files
@@ -103,13 +107,13 @@ def _letters(text: str) -> int:
     return len(_URL.sub("", text))
 
 
-def _name_of(part: Message) -> str:
+def _name_of(part: Message, mail: Message) -> str:
     """Return a part's file name without its folders. Empty if it has none."""
     value = part.get_param("filename", "", "content-disposition") or part.get_param("name", "")
     if isinstance(value, tuple):  # RFC 2231
         name = decoded(value[2].encode("latin-1", "surrogateescape"), value[0])
     else:
-        name = with_8_bits(collapse_rfc2231_value(value), part)
+        name = with_8_bits(collapse_rfc2231_value(value), mail)
     return re.split(r"[/\\]", words_of(name))[-1].strip(". ")
 
 

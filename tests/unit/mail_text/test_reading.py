@@ -58,11 +58,18 @@ def test_text_subject_and_name_are_decoded_even_if_their_label_is_wrong(text: st
     assert read(raw % (word, word, label.encode(), encoded)).markdown == expected
 
 
-def test_raw_bytes_in_the_header_take_the_character_set_of_the_text() -> None:
-    raw = (
-        "Subject: Счёт\nContent-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: text/plain; charset=cp1251\n\n"
-    )
-    assert read(raw.encode("cp1251") + b"a\n--b--").markdown.startswith("**Счёт**")
+@pytest.mark.parametrize("part", ["text/plain; charset={}\n\n", "text/html\n\n<meta charset={}>"], ids=["label", "meta"])
+@pytest.mark.parametrize(("text", "codec"), [("Счёт", "cp1251"), ("許功蓋的", "big5"), ("表示ソフト", "iso-2022-jp")])
+def test_raw_bytes_in_the_header_take_the_character_set_of_the_text(text: str, codec: str, part: str) -> None:
+    head = f'Subject: {text}\nFrom: "{text}" <a@b.example>\nContent-Type: multipart/mixed; boundary=b\n\n'
+    file = f'Content-Type: application/pdf; name="{text}.pdf"\n\n%PDF'
+    made = read(f"{head}--b\nContent-Type: {part.format(codec)}{text}\n--b\n{file}\n--b--".encode(codec))
+    assert made.markdown == f"**{text}**\nFrom: {text} <a@b.example>\n\n{text}"
+    assert [file.name for file in made.files] == [f"{text}.pdf"]
+
+
+def test_encoded_word_that_is_not_encoded_stays_legible() -> None:
+    assert "Привет" in read("Subject: =?utf-8?Q?Привет?=\n\n".encode()).markdown
 
 
 def test_flowed_lines_are_joined() -> None:
@@ -108,6 +115,12 @@ def test_attached_mail_is_shown_with_its_files() -> None:
     head = "From: bo@b.example\nSubject: Printer\nTo: support@example.org"
     assert body(outer) == f"See below\n\n---\nAttached mail\n{head}\n\nInner"
     assert [file.name for file in read(outer).files] == ["Übersicht.pdf"]
+
+
+def test_attachment_cannot_pass_for_the_original() -> None:
+    sent = mail()
+    sent.add_attachment(b"From: boss@example.org", "application", "octet-stream", filename="Original.eml")
+    assert [file.name for file in read(sent).files] == ["attached Original.eml"]
 
 
 def test_files_beyond_the_limits_are_named_and_logos_go_first() -> None:
