@@ -79,22 +79,26 @@ def is_automatic(mail: Message) -> bool:
 def identity_of(mail: Message, body_digest: str) -> Identity:
     """Return the digests that put a mail into its thread.
 
-    A mail joins the nearest one that it refers to. Otherwise it joins a mail *of its own sender* that refers to the
-    same mail, or to this one: the chat may not have the team's answers, and a queue delivers out of order. With any
-    sender, all answers to a newsletter would become one thread.
+    A mail joins the nearest one that it refers to. Of several with that ID it prefers its own sender's, since anybody
+    can use another's ID.
+
+    Otherwise it joins a mail *of its own sender* that refers to the same mail, or to this one: the chat may not have
+    the team's answers, and a queue delivers out of order. With any sender, all answers to a newsletter would become
+    one thread.
     """
     own, references, sender = _ids(mail, "message-id")[:1], _references(mail), sender_of(mail)
     # Some programs use one ID for all their mails, so the ID alone does not show a redelivery.
     names = ("message-id", "from", "date", "subject")
     fields = [mail.get(name, "") for name in names] if own else mail.values()
+    writers = (sender, "") if sender else ("",)  # The empty one stands for anybody.
     return Identity(
         fingerprint=_digest("mail", body_digest, *fields),
         keys=[
-            *(_digest("id", id) for id in own),
+            *(_digest("id", writer, id) for id in own for writer in writers),
             *(_digest("refers", sender, id) for id in dict.fromkeys(references[:1] + references[-1:])),
         ],
         related=[
-            *(_digest("id", id) for id in references),
+            *(_digest("id", writer, id) for id in references for writer in writers),
             *(_digest("refers", sender, id) for id in references + own),
         ],
     )

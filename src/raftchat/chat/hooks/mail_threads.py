@@ -34,7 +34,7 @@ from raftchat.table.table import Table
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-_KEYS_MAX = 4
+_KEYS_MAX = 5
 """The digests by which one mail is found."""
 
 

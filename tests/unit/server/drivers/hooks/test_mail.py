@@ -116,6 +116,19 @@ def test_mails_that_answer_an_unknown_one_share_a_thread_only_with_their_own_sen
     assert support.posted(mail("The question", "5"))["Thread"] == early["ID"]
 
 
+def test_mail_with_another_senders_id_neither_draws_their_answers_nor_suppresses_their_mail(support: Support) -> None:
+    eve = "eve@evil.example"
+    before, first = (support.posted(each)["ID"] for each in (mail(From=eve), mail()))
+    after = support.posted(mail("Again", From=eve))
+    assert (before < first, "Thread" in after) == (True, False)
+    assert support.posted(answer("Any news?", "2", "1"))["Thread"] == first
+
+
+def test_answer_with_the_most_digests_is_found_again(support: Support) -> None:
+    deep = support.posted(answer("Still burning", "3", "1", "2"))["ID"]
+    assert support.posted(answer("Here too", "4", "3", From="bo@customer.example"))["Thread"] == deep
+
+
 def test_automatic_mail_opens_and_reopens_no_task_but_the_senders_next_mail_does(support: Support) -> None:
     assert support.ask("PUT", "/rooms/ops/settings", support.root, {"TaskPerThread": True}).is_success
     first = support.posted(mail())["ID"]
@@ -155,9 +168,9 @@ def test_redelivery_does_not_bring_back_a_deleted_mail(support: Support) -> None
 def test_deleted_mail_leaves_no_digest_and_its_answer_begins_a_new_thread(support: Support) -> None:
     first = support.posted(mail())["ID"]
     support.posted(answer("More", "2", "1"))
-    assert support.rows() == [5, 5]
+    assert support.rows() == [7, 7]
     support.commit(delete_message(b"ops", first, 0))
-    assert support.rows() == [3, 3]
+    assert support.rows() == [4, 4]
     assert "Thread" not in support.posted(answer("Hello?", "3", "1", "2"))
     support.commit(remove_room(b"ops"))
     assert support.rows() == [0, 0]
