@@ -343,9 +343,9 @@ class Config:
     mail_size_max_bytes: int = 50 * MIB
     """A mail to an incoming hook, unless `upload_max_bytes` is less."""
     mail_read_cpu_max_s: int = 10
-    """A mail that takes more CPU time to read is posted only with its subject, its sender and its original."""
+    """A mail that takes more CPU time to read is posted only with its beginning and its original."""
     mail_read_memory_max_bytes: int = 512 * MIB
-    """The same for memory. Each worker reads one mail at a time, in a process of its own."""
+    """The same for memory, of which a mail also gets at most 3/4 of what is free. A worker reads one at a time."""
     page_limit_default: int = 100
     """Messages on a page without `limit`."""
     page_limit_max: int = 1000

@@ -8,21 +8,36 @@ then the bytes of its files.
 from __future__ import annotations
 
 import os
+import re
 import resource
 import sys
+from contextlib import suppress
+from pathlib import Path
 
 import msgspec
 
 from raftchat.mail_text.message import read_mail
 from raftchat.mail_text.result import Order
 
+_MEMINFO = Path("/proc/meminfo")
 
-def _main(order: str, cpu_max_s: str, memory_max_bytes: str) -> None:
+
+def _confine(cpu_max_s: int, memory_max_bytes: int) -> None:
+    """Limit this process. A mail takes 6 to 30 times its size, which a small server may not have."""
     os.nice(5)
-    limits = {resource.RLIMIT_CORE: 0, resource.RLIMIT_CPU: int(cpu_max_s), resource.RLIMIT_AS: int(memory_max_bytes)}
+    with suppress(OSError):
+        if available := re.search(r"MemAvailable: *(\d+) kB", _MEMINFO.read_text()):
+            memory_max_bytes = min(memory_max_bytes, int(available[1]) * 1024 * 3 // 4)
+        # Memory can still run out, as in a container. Then the kernel shall end this process, and none of the node's.
+        Path("/proc/self/oom_score_adj").write_text("1000")
+    limits = {resource.RLIMIT_CORE: 0, resource.RLIMIT_CPU: cpu_max_s, resource.RLIMIT_AS: memory_max_bytes}
     for kind, limit in limits.items():
         hard = resource.getrlimit(kind)[1]
         resource.setrlimit(kind, (limit if hard == resource.RLIM_INFINITY else min(limit, hard),) * 2)
+
+
+def _main(order: str, cpu_max_s: str, memory_max_bytes: str) -> None:
+    _confine(int(cpu_max_s), int(memory_max_bytes))
     mail, contents = read_mail(sys.stdin.buffer, msgspec.json.decode(order, type=Order))
     sys.stdout.buffer.writelines([msgspec.json.encode(mail), b"\n", *contents])
 

@@ -18,13 +18,15 @@ from raftchat.mail_text.quotes import split_history
 from raftchat.mail_text.result import ORIGINAL_NAME, SHORTENED, FileHead, Order, ReadMail
 
 _HEAD_MAX_BYTES = 256 * 1024
+_BEGINNING_BYTES = 256 * 1024
+"""The text usually stands before the attachments."""
 _PIECE_BYTES = 64 * 1024
 _TEXT_MAX = 500_000
 """The characters in which an answer's own words are looked for."""
 _LINE_MAX = 2000
 _HISTORY_MAX_BYTES = 8 * 1024
 _SUBJECT_MAX, _NAME_MAX, _NAMES_MAX = 300, 100, 5
-_UNREADABLE = f"(This mail is malformed or too complex to be shown. See {ORIGINAL_NAME}.)"
+_UNREADABLE = f"(This mail is too large, too complex or malformed, so it is not shown whole. See {ORIGINAL_NAME}.)"
 
 
 def read_mail(source: BinaryIO, order: Order) -> tuple[ReadMail, list[bytes]]:
@@ -38,15 +40,16 @@ def read_mail(source: BinaryIO, order: Order) -> tuple[ReadMail, list[bytes]]:
     history: list[str] = []
     files: list[File] = []
     notes = [_UNREADABLE]
-    if not order.is_head_only:
-        mail = _parsed(source)
+    if order.extent != "header":
+        mail = _parsed(source, is_whole=order.extent == "whole")
         contents = Contents(mail, mail)
         own = _lines_of(contents.text)
         own, history = split_history(own) if header.is_answer(head) else (own, [])
         own += _lines_of("\n\n".join(contents.forwarded), after=own)
-        files, left_out = _fitting_files(contents.files, order)
-        names = _listed([words_as_markdown(_cut(file.name, _NAME_MAX)) for file in left_out])
-        notes = [f"(Only in {ORIGINAL_NAME}: {names})"] if names else []
+        if order.extent == "whole":
+            files, left_out = _fitting_files(contents.files, order)
+            names = _listed([words_as_markdown(_cut(file.name, _NAME_MAX)) for file in left_out])
+            notes = [f"(Only in {ORIGINAL_NAME}: {names})"] if names else []
 
     heading = _heading(mail, is_automatic=is_automatic)
     left_bytes = order.text_max_bytes - len("\n\n".join([heading, *notes, "", "", SHORTENED * 2]).encode()) - 8
@@ -76,10 +79,10 @@ def _head_of(source: BinaryIO) -> tuple[Message, str]:
     return head, digest.hexdigest()
 
 
-def _parsed(source: BinaryIO) -> Message:
+def _parsed(source: BinaryIO, *, is_whole: bool) -> Message:
     source.seek(0)
     parser = BytesFeedParser(policy=POLICY)
-    while piece := source.read(_PIECE_BYTES):
+    while (is_whole or source.tell() < _BEGINNING_BYTES) and (piece := source.read(_PIECE_BYTES)):
         parser.feed(piece)
     return parser.close()
 

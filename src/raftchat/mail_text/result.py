@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 from msgspec import Struct
 
 ORIGINAL_NAME = "original.eml"
 """The file with the mail as it arrived. Every mail's message has it, so whatever is not shown stays reachable."""
 SHORTENED = f"… (shortened, see {ORIGINAL_NAME})"
+
+Extent = Literal["whole", "beginning", "header"]
+"""How much of a mail is read. Each is tried when the one before it has failed. Only the first gives files."""
 
 
 class Order(Struct, frozen=True):
@@ -15,8 +20,7 @@ class Order(Struct, frozen=True):
     text_max_bytes: int
     files_max: int
     files_max_bytes: int
-    is_head_only: bool = False
-    """Reading the whole mail has failed, so only its header is read."""
+    extent: Extent = "whole"
 
 
 class FileHead(Struct, frozen=True):

@@ -67,6 +67,7 @@ def test_an_install_that_was_killed_before_it_enabled_the_units_is_completed(com
     ("options", "code", "said"),
     [
         ("--dry-run", 0, "TimeoutStartSec=infinity"),
+        ("--dry-run", 0, "OOMPolicy=continue"),
         ("--port x", 2, "--port"),
         ("--id 2", 2, "outside --cluster"),
         ("--data-dir ''", 2, "it is empty"),

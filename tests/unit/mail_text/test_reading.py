@@ -58,7 +58,9 @@ def test_text_subject_and_name_are_decoded_even_if_their_label_is_wrong(text: st
     assert read(raw % (word, word, label.encode(), encoded)).markdown == expected
 
 
-@pytest.mark.parametrize("part", ["text/plain; charset={}\n\n", "text/html\n\n<meta charset={}>"], ids=["label", "meta"])
+@pytest.mark.parametrize(
+    "part", ["text/plain; charset={}\n\n", "text/html\n\n<meta charset={}>"], ids=["label", "meta"]
+)
 @pytest.mark.parametrize(("text", "codec"), [("Счёт", "cp1251"), ("許功蓋的", "big5"), ("表示ソフト", "iso-2022-jp")])
 def test_raw_bytes_in_the_header_take_the_character_set_of_the_text(text: str, codec: str, part: str) -> None:
     head = f'Subject: {text}\nFrom: "{text}" <a@b.example>\nContent-Type: multipart/mixed; boundary=b\n\n'

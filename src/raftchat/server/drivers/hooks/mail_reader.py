@@ -6,12 +6,13 @@ import asyncio
 import logging
 import sys
 from subprocess import DEVNULL, PIPE, Popen
+from typing import get_args
 
 import msgspec
 from msgspec.structs import replace
 
 from raftchat.datadir.file_store import STEP_BYTES
-from raftchat.mail_text.result import Order, ReadMail
+from raftchat.mail_text.result import Extent, Order, ReadMail
 from raftchat.server.core.files.receiving import IncomingFile, IncomingFiles
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.services.feature import Feature
@@ -35,13 +36,13 @@ class MailReader(Feature):
     async def read(self, upload: IncomingFiles, original: IncomingFile, order: Order) -> ReadMail:
         """Return the mail in `original`, and add its files to `upload`. Raises Problem, OSError.
 
-        If the whole mail is beyond the parser or the limits, only its header is read. So no mail is refused for its
-        form.
+        If the whole mail is beyond the parser or the limits, only its beginning is read, or else its header. So no
+        mail is refused for its form.
         """
         try:
             async with asyncio.timeout(_WAIT_MAX_S), self._turn:
-                for attempt in (order, replace(order, is_head_only=True)):
-                    if (mail := await self._read_in_child(upload, original, attempt)) is not None:
+                for extent in get_args(Extent):
+                    if mail := await self._read_in_child(upload, original, replace(order, extent=extent)):
                         return mail
         except TimeoutError:
             pass
@@ -59,8 +60,7 @@ class MailReader(Feature):
         try:
             if not (line := await asyncio.to_thread(child.stdout.readline)):
                 status = await asyncio.to_thread(child.wait)
-                what = "header" if order.is_head_only else "body"
-                log.warning("The %s of a mail to a hook could not be read: status %d.", what, status)
+                log.warning("The %s of a mail to a hook could not be read: status %d.", order.extent, status)
                 return None
             mail = msgspec.json.decode(line, type=ReadMail)
             for head in mail.files:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import io
+import subprocess
+import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -225,8 +227,28 @@ _PARTS = b"Content-Type: multipart/mixed; boundary=%d\n\n--%d\n"
 )
 def test_mail_beyond_the_parsers_limits_is_posted_with_its_header_and_original(real: Support, rest: bytes) -> None:
     post = real.posted(raw := b"Subject: Deep\nFrom: a@b.example\n" + rest)
-    assert post["Message"].startswith("**Deep**\nFrom: a@b.example\n\n(This mail is malformed or too complex")
+    assert post["Message"].startswith("**Deep**\nFrom: a@b.example\n\n(This mail is too large")
     assert [real.content(file) for file in post["Files"]] == [raw]
+
+
+@pytest.mark.slow
+def test_mail_beyond_the_limits_keeps_the_text_at_its_beginning(real: Support) -> None:
+    first = _PARTS % (0, 0) + b"\nIt burns.\n--0\nContent-Type: application/pdf\n\n" + b"%PDF" * 100_000 + b"\n--0\n"
+    post = real.posted(b"Subject: Deep\n" + first + b"".join(_PARTS % (n, n) for n in range(1, 1200)))
+    assert "It burns.\n\n(This mail is too large" in post["Message"]
+    assert [file["Name"] for file in post["Files"]] == ["original.eml"]
+
+
+@pytest.mark.slow
+def test_reader_takes_only_free_memory_and_is_the_first_that_the_kernel_ends(tmp_path: Path) -> None:
+    (meminfo := tmp_path / "meminfo").write_text("MemTotal: 480000 kB\nMemAvailable: 204800 kB\n")
+    program = f"""
+import pathlib, resource, raftchat.mail_text.__main__ as reader
+reader._MEMINFO = pathlib.Path("{meminfo}")
+reader._confine(10, 2**29)
+print(resource.getrlimit(resource.RLIMIT_AS)[0] // 2**20, open("/proc/self/oom_score_adj").read())
+"""
+    assert subprocess.check_output([sys.executable, "-c", program], text=True).split() == ["150", "1000"]
 
 
 def test_mail_that_gets_no_turn_is_to_be_sent_again(real: Support, monkeypatch: pytest.MonkeyPatch) -> None:
