@@ -21,7 +21,7 @@ from raftchat.chat.attention.personal import is_personal
 from raftchat.chat.attention.rule import Reason
 from raftchat.chat.attention.thread_rows import Thread
 from raftchat.search.find import Search
-from raftchat.search.query import Clause, Query, mentions_of
+from raftchat.search.query import Clause, Query, mentions_of, naming
 from raftchat.server.core.services.keywords import keywords_of
 from raftchat.server.core.services.read_queue import Requester
 from raftchat.server.core.services.search import reading
@@ -90,13 +90,17 @@ class Inbox:
         may_have_keyword: MayHaveKeyword | None = None,
         *,
         only_named: bool = False,
+        with_uncounted: bool = False,
     ) -> None:
-        """Without `all_mentions`, it has only what is unread. `only_named` skips rooms' unread `@all` and keywords."""
+        """Without `all_mentions`, it has only what is unread. `only_named` skips rooms' unread `@all` and keywords.
+
+        `with_uncounted` also searches for the account's name where a room has more unread messages than are counted.
+        """
         self._services, self._session, self._account = services, session, session.account
         self._state = services.replica.state
         self._only_unread = all_mentions is None
         self._offer_mentions = all_mentions or self._offer_unread_mentions
-        self._slices, self._only_named = slices, only_named
+        self._slices, self._only_named, self._with_uncounted = slices, only_named, with_uncounted
         self._keywords = keywords_of(services)
         self._may_have_keyword = may_have_keyword or (lambda *_: True)
         self._counted_threads: set[int] = set()
@@ -231,6 +235,7 @@ class Inbox:
         unread = UnreadCounts.of(self._services)
         name = unread.tails.number_of(account)
         added_at = min((after for _, after in state.person_settings.keywords_of(account.id)), default=0)
+        uncounted: dict[bytes, int] = {}
         for number, key in enumerate((*self._services.visibility.public_keys(self._session), *private), 1):
             if number % _ROOMS_PER_STEP == 0:
                 await self._slices.pause_if_due()
@@ -242,10 +247,17 @@ class Inbox:
             if room.last_id <= read_id:
                 continue
             keywords = bool(own.keywords) and self._may_have_keyword(account.id, key, max(read_id, added_at))
-            if (keywords or unread.may_count_mention(account, key, room, read_id)) and self.hears(key):
+            may_count = keywords or unread.may_count_mention(account, key, room, read_id)
+            if may_count and self.hears(key):
                 find = unread.named if self._only_named else partial(unread.mentions, keywords=keywords)
                 candidates.offer(key, await find(account, key, read_id, self._slices))
                 await self._slices.pause_if_due()
+            may_hide = self._with_uncounted and (may_count or rule.has_joined(state, account.id, key))
+            if may_hide and self.hears(key) and await unread.has_uncounted(account, key, read_id, self._slices):
+                uncounted[key] = read_id
+        if uncounted:
+            wanted = naming(account, uncounted, min(uncounted.values()))
+            await _search(self._services, wanted, uncounted.__contains__, candidates, self._slices)
 
 
 def _latest_first(
@@ -310,7 +322,8 @@ async def inbox_page(
     def hears_keywords(key: bytes) -> bool:
         return rule.hears_keywords(replica.state, session.account.id, key) and inbox.hears(key)
 
-    inbox = Inbox(services, session, queue, None if only_unread else offer_mentions, only_named=only_personal)
+    all_mentions = None if only_unread else offer_mentions
+    inbox = Inbox(services, session, queue, all_mentions, only_named=only_personal, with_uncounted=True)
     below = index + 1 if before is None else min(index + 1, before)
     takes: Callable[[Item], bool] | None = inbox.is_first_to_list if collapse else None
     if only_personal:

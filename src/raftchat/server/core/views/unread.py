@@ -158,6 +158,17 @@ class UnreadCounts(Feature):
         unread, tail = await self._count(account, key, read_id, slices, keywords=False)
         return tail.named(self.tails.number_of(account), read_id) if tail and unread.last_personal else []
 
+    async def has_uncounted(self, account: Account, key: bytes, read_id: int, slices: TimeSlices) -> bool:
+        """Whether `count` ends above `read_id`, in a room that the account has joined or is invited to."""
+        state = self._replica.state
+        if (room := state.rooms.get(key)) is None or room.last_id - read_id <= UNREAD_MAX:
+            return False
+        unread, tail = await self._count(account, key, read_id, slices, keywords=False)
+        if tail is None or not (unread.last_personal or has_joined(state, account.id, key)):
+            return False
+        name = self.tails.number_of(account)
+        return tally(tail, read_id, tail.last_id, name, account.id, False, UNREAD_MAX, EXAMINED_MAX)[3]
+
 
 def _first_counted(tail: Tail, last_id: int, name: int, account: int) -> int:
     """Return the oldest message ID that an account's capped unread count includes."""

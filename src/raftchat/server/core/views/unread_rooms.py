@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
+from contextlib import closing
 from itertools import batched, islice
 from typing import Any, NamedTuple
 
@@ -15,6 +16,8 @@ import orjson
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention import rule
+from raftchat.search.oldest_first import OldestFirst
+from raftchat.search.query import naming
 from raftchat.server.core.services.read_queue import Requester
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
@@ -26,7 +29,7 @@ from raftchat.server.core.views.unread import UnreadCounts
 PERSONAL_MAX, THREADS_MAX, LATEST_MAX = 5, 4, 2
 """How many a room shows."""
 SEARCHED_MAX = 2_000
-"""How many of a room's newest posts are searched for threads."""
+"""How many of a room's newest posts are searched for threads, and how many of its oldest mentions for requests."""
 _STARRED = 1 << 48
 """Added to a starred room's position. It is above every ID, and JavaScript's numbers still hold the sum."""
 _STEP = 256
@@ -95,9 +98,7 @@ class _UnreadRooms:
         if record is None or not record["Joined"]:
             return None
         read_id, done_id = record["ReadID"], record.get("DoneID", record["ReadID"])
-        personal = await self._personal(key, done_id, record["LastID"]) if record["Mentions"] else []
-        # A read mark must not pass a request that nobody was shown.
-        up_to = personal.pop() - 1 if len(personal) > PERSONAL_MAX else record["LastID"]
+        personal, up_to = await self._personal(key, done_id, record["LastID"])
         threads, others = await self._conversations(key, read_id, up_to)
         if not (threads or record["Unread"]):
             return None
@@ -115,16 +116,39 @@ class _UnreadRooms:
             "Latest": list(self._messages(key, sorted(latest))),
         }
 
-    async def _personal(self, key: bytes, after: int, last_id: int) -> list[int]:
-        """Return the oldest unread IDs that ask the account in person, and one more than are shown if there is one."""
+    async def _personal(self, key: bytes, after: int, last_id: int) -> tuple[list[int], int]:
+        """Return the oldest unread IDs that ask the account in person, and the ID up to which they are complete.
+
+        The summary ends there, because a read mark must not pass a request that nobody was shown.
+        """
+        if await self._counts.has_uncounted(self._account, key, after, self._slices):
+            named, last_id = await self._search_name(key, after, last_id)
+        else:
+            named = await self._counts.named(self._account, key, after, self._slices)
         found: list[int] = []
-        for each in await self._counts.named(self._account, key, after, self._slices):
-            if each > last_id or len(found) > PERSONAL_MAX:
-                break
-            if (item := self._inbox.item(key, each)) is not None and self._inbox.is_personal(item):
+        for each in named:
+            item = self._inbox.item(key, each) if each <= last_id else None
+            if item is not None and not item.is_thread_only and self._inbox.is_personal(item):
+                if len(found) == PERSONAL_MAX:
+                    return found, each - 1
                 found.append(each)
             await self._slices.pause_if_due()
-        return found
+        return found, last_id
+
+    async def _search_name(self, key: bytes, after: int, last_id: int) -> tuple[list[int], int]:
+        """Return a range's oldest IDs that mention the account or its groups, and the last ID that was searched."""
+        services, wanted = self._services, naming(self._account, [key], after)
+        search = OldestFirst(
+            self._replica.reader, self._state, wanted, key.__eq__, before=last_id + 1, limit=SEARCHED_MAX
+        )
+        until_s = services.clock_s() + services.config.search_time_max_ms / 1000
+        with closing(search.steps()) as steps:
+            for _ in steps:
+                if search.has_advanced and services.clock_s() >= until_s:
+                    break
+                await self._slices.pause_if_due()
+        ids = [each.id for each in search.found()]
+        return ids, ids[-1] if len(ids) == SEARCHED_MAX else min(search.cursor or last_id, last_id)
 
     async def _conversations(self, key: bytes, read_id: int, up_to: int) -> tuple[list[_ActiveThread], list[int]]:
         """Return the threads with new replies in a range, and the IDs that are no replies, newest first."""

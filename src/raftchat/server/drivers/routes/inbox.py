@@ -57,7 +57,9 @@ class DoneMark(Shape):
         " A muted room adds nothing, except by `NameInMuted`. A page may end early, with a `Link` to the rest."
     ),
     parameters=lambda config: [
-        api.flag("unread", f"`true`: only unread ones. Mentions count among a room's newest {UNREAD_MAX:,} unread."),
+        api.flag(
+            "unread", f"`true`: only unread ones. `@all` and keywords only among a room's newest {UNREAD_MAX:,} unread."
+        ),
         api.flag(
             "collapse", "`true`: leave out a `reply` if the page has a newer item of its thread, equal in `ThreadOnly`."
         ),

@@ -12,6 +12,7 @@ import pytest
 from raftchat.chat.team.groups import set_group
 from raftchat.server.core.views import unread_rooms
 from raftchat.server.core.views.inbox import Inbox
+from raftchat.server.core.views.unread import UNREAD_MAX
 from raftchat.server.core.views.unread_rooms import PERSONAL_MAX, THREADS_MAX
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME, Office
@@ -127,6 +128,40 @@ def test_summary_ends_before_a_personal_message_that_it_does_not_show(office: Of
     assert (ids(room["Personal"]), room["UpTo"], room["DoneID"], room["Threads"]) == (asked[:-1], asked[-2], done, [])
     choose(office, "a", ReadID=room["UpTo"])
     assert ids(rooms(office)["a"]["Personal"]) == asked[-1:]
+
+
+def bury(office: Office, room: str = "a") -> None:
+    """Post so much that the unread count no longer reaches what came before."""
+    office.say(room, *["chatter"] * 3 * UNREAD_MAX)
+
+
+def test_request_behind_more_messages_than_are_counted_is_shown_in_both_lists(office: Office) -> None:
+    office.ask("PUT", "/me/rooms/a/done", office.bob, {"DoneID": office.write(office.zoe, "@bob settled")})
+    asked = office.write(office.zoe, "@bob sign?")
+    office.ask("DELETE", f"/rooms/a/messages/{office.write(office.zoe, '@bob never mind')}", office.zoe)
+    bury(office)
+    assert ids(rooms(office)["a"]["Personal"]) == [asked]
+    assert [item[0] for item in office.inbox(office.bob, "unread=true&personal=true")] == [asked]
+    cake = office.write(office.zoe, "@all cake")
+    assert [item[0] for item in office.inbox(office.bob, "unread=true&limit=1")] == [cake, asked]
+
+
+def test_old_request_in_a_busy_room_that_was_left_stays_out_of_the_inbox(office: Office) -> None:
+    office.write(office.zoe, "@bob sign?")
+    choose(office, "a", Joined=False)
+    bury(office)
+    assert (office.inbox(office.bob, "unread=true"), rooms(office)) == ([], {})
+
+
+def test_summary_ends_where_the_search_for_requests_has_ended(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(unread_rooms, "SEARCHED_MAX", 2)
+    office.commit(set_group("design", [office.account("bob")]).command())
+    _, last, asked = (office.write(office.zoe, text) for text in ("@design one", "@design two", "@bob sign?"))
+    bury(office)
+    assert rooms(office)["a"]["UpTo"] == last
+    choose(office, "a", ReadID=last)
+    office.reply(office.zoe, asked, "@bob in a thread, which has a read mark of its own")
+    assert ids(rooms(office)["a"]["Personal"]) == [asked]
 
 
 def test_starred_rooms_come_first_and_only_those_of_the_sidebar_count(office: Office) -> None:
