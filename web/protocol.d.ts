@@ -1072,6 +1072,7 @@ export type InboxItem = {
   Reason: "direct" | "mention" | "keyword" | "reply";
   Read: boolean;
   Personal?: boolean;
+  AboutOwnTask?: boolean;
   Question?: Message;
 };
 

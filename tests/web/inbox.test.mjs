@@ -152,15 +152,16 @@ test("the inbox's page finds a request by name behind more @all than it loads", 
 test("what asks the user in person comes before newer messages for a crowd", () => {
   const kinds = {
     urgent: ["direct", true, { Urgent: true }],
-    assigned: ["direct", true, { Message: "📋 Ben assigned a task to you.", Reminder: { ID: 1 } }],
+    assigned: ["direct", true, { Reminder: { ID: 1 } }, true],
     name: ["mention", true, { Mentions: ["me"] }],
-    direct: ["direct", true, { Message: "✅ Ben marked a task as done.", Reminder: { ID: 1 } }],
+    direct: ["direct", true, { Message: "📋 Ben assigned a task to you.", Reminder: { ID: 1 } }],
     group: ["mention", false, { Mentions: ["me", "cy"] }],
     all: ["mention", false, { Mentions: ["all"], Urgent: true }],
     keyword: ["keyword", false, { Task: { State: "done", Assignee: "me" } }],
     reply: ["reply"],
   };
-  const items = Object.entries(kinds).map(([RoomName, [Reason, Personal, more]], n) => ({ RoomName, Reason, Personal, Post: { ...ID(n + 3), ...more } }));
+  const items = Object.entries(kinds).map(([RoomName, [Reason, Personal, more, AboutOwnTask]], n) =>
+    ({ RoomName, Reason, Personal, AboutOwnTask, Post: { ...ID(n + 3), ...more } }));
   assert.deepEqual(byUrgency(conversationsOf(items), "me", () => true).map(({ room }) => room), Object.keys(kinds));
   for (const [n, item] of items.entries()) assert.equal(leadOf(items.slice(n), "me").lead, item);
 });

@@ -9,13 +9,8 @@ import { t } from "../text/i18n.js";
  * @typedef {{ holds: (item: Item, me: string) => unknown, sign?: Sign }} Rank
  */
 
-const ASSIGNED_SIGN = "📋"; // as in server/jobs/timer/tasks.py
-
 /** Whether it is an open task of the user's, or the notice of one. @param {Item} item @param {string} me */
-function isOwnTask({ Post }, me) {
-  const isNotice = Post.Reminder && Post.Message.startsWith(ASSIGNED_SIGN);
-  return isNotice || (Post.Task?.State === "open" && Post.Task.Assignee === me);
-}
+const isOwnTask = ({ Post, AboutOwnTask }, me) => AboutOwnTask || (Post.Task?.State === "open" && Post.Task.Assignee === me);
 
 /** @type {Sign} */
 export const BY_NAME = { icon: "at", tone: "personal", text: /* Translators: said of a conversation */ t("mentions you") };

@@ -531,6 +531,8 @@ class InboxItem:
     read: bool = False
     personal: bool = False
     """A direct message, or a mention of the account's own name. A group's mention only if it is urgent."""
+    about_own_task: bool = False
+    """A notice whose `Reminder` points to a task that is open now, and assigned to the account."""
     question: Message | None = None
 
     @classmethod
@@ -542,6 +544,7 @@ class InboxItem:
             get("Reason", ""),
             get("Read", False),
             get("Personal", False),
+            get("AboutOwnTask", False),
             None if get("Question") is None else Message.from_json(value["Question"]),
         )
 

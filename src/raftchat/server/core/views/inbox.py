@@ -128,6 +128,15 @@ class Inbox:
         """A filter for `page` that takes what asks the account in person. It may parse the text, so counts avoid it."""
         return is_personal(self._state, self._account, item.reason, item.fields)
 
+    def is_about_own_task(self, item: Item) -> bool:
+        """Whether it is a notice that points to a task which is open now, and assigned to the account."""
+        if (link := item.fields.get("Reminder")) is None:
+            return False
+        key = link["RoomName"].encode()
+        task = self._state.tasks.rows.get(key, link["ID"])
+        is_own = task is not None and not task.is_done and task.assignee == self._account.id
+        return is_own and self._services.visibility.sees(self._session, key)
+
     def is_first_personal(self, item: Item) -> bool:
         """A filter for `page` that takes personal items, but only the newest of each direct room and of its threads."""
         if item.reason is not Reason.DIRECT:
@@ -345,6 +354,8 @@ def _rows(services: Services, inbox: Inbox, items: Iterable[Item], *, questions:
             "Read": item.is_read,
             "Personal": inbox.is_personal(item),
         }
+        if inbox.is_about_own_task(item):
+            row["AboutOwnTask"] = True
         if questions and item.thread not in threads:
             threads.add(item.thread)
             if (question := replica.message(item.key, item.thread)) is not None:

@@ -175,5 +175,10 @@ def _schemas(config: Config) -> Json:
     members = {"RoomName": api.room_shape(config), "Post": api.ref("Message")}
     members |= {"Reason": {"enum": reasons}, "Read": {"type": "boolean"}}
     personal = "A direct message, or a mention of the account's own name. A group's mention only if it is urgent."
-    optional = {"Personal": {"type": "boolean", "description": personal}, "Question": api.ref("Message")}
+    own_task = "A notice whose `Reminder` points to a task that is open now, and assigned to the account."
+    optional = {
+        "Personal": {"type": "boolean", "description": personal},
+        "AboutOwnTask": {"type": "boolean", "description": own_task},
+        "Question": api.ref("Message"),
+    }
     return {"InboxItem": api.shape(members, **optional)}

@@ -59,6 +59,22 @@ def test_the_assignee_is_told_once_and_the_asker_when_it_is_done(desk: Helpdesk)
     assert (len(told(desk)["yan"]), "bob" in told(desk), desk.state.tasks.news) == (1, False, {})
 
 
+def test_inbox_marks_a_notice_while_its_task_is_open_and_ones_own(desk: Helpdesk) -> None:
+    def marks(token: str = desk.yan) -> list[bool]:
+        items = desk.ask("GET", "/me/inbox", token).json()
+        return [item.get("AboutOwnTask", False) for item in items if "Reminder" in item["Post"]]
+
+    desk.task(desk.bob, id := desk.question(), Assignee="yan")
+    wait(desk)
+    (notice,) = desk.ask("GET", "/me/inbox", desk.yan).json()
+    limited = desk.ask("POST", "/me/tokens", desk.yan, {"Rooms": [notice["RoomName"]]}).json()["Token"]
+    assert (marks(), marks(limited)) == ([True], [False])
+    desk.task(desk.yan, id, State="done")
+    assert marks() == [False]
+    desk.task(desk.bob, id, State="open", Assignee="bob")
+    assert marks() == [False]
+
+
 def test_a_notice_is_not_repeated_by_a_leader_that_does_not_know_of_it(desk: Helpdesk) -> None:
     desk.task(desk.bob, desk.question(), Assignee="yan")
     with patch.object(tasks, "commit_change"):
