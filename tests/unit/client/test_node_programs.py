@@ -220,3 +220,23 @@ def test_both_clients_refuse_a_reply_without_its_parent(program: Program, worker
         const poll = { room: "r", question: "?", options: ["a", "b"], replyTo: 999 };
         await chat.postPoll(poll).catch(({ code }) => console.log(code));"""
     assert (program(code, token=root).stdout, worker.texts("r")) == ("message_not_found\n" * 2, ["first"])
+
+
+def test_a_program_merges_decides_a_conflict_in_and_finds_a_note(program: Program, worker: Worker) -> None:
+    code = """
+        import assert from "node:assert/strict";
+        assert.deepEqual(await chat.note("a b"), { Text: "", Version: 0 });
+        const base = (await chat.setNote("a b", "one\\ntwo", { base: "" })).Text;
+        await chat.setNote("a b", "ONE\\ntwo", { base });
+        assert.equal((await chat.setNote({ room: "a b", text: "one\\nTWO", base })).Text, "ONE\\nTWO");
+        const { code, values } = await chat.setNote("a b", "1\\ntwo", { base }).catch((problem) => problem);
+        assert.deepEqual([code, values.their_lines], ["note_conflict", "ONE"]);
+        assert.equal((await chat.setNote("a b", values.with_yours, { base: values.current })).Text, "1\\nTWO");
+        await assert.rejects(chat.setNote("a b", "pears"), { code: "base_missing" });
+        await chat.setNote("a b", "pears", { overwrite: true });
+        const [{ IsNote, Post }] = (await chat.search("pears", { notes: true })).results;
+        assert.deepEqual([IsNote, Post.Message, Post.User], [true, "pears", "ada"]);
+    """
+    worker.client.post("/rooms/a b", json={"User": "guest", "Message": "hello"}).raise_for_status()
+    done = program(code, token=member(worker, "ada"))
+    assert done.returncode == 0, done.stderr
