@@ -120,6 +120,8 @@ def test_thumb_clears_rooms_by_swipe_or_button(new_context: NewContext, node: No
     expect(holiday.titles).to_have_text(rooms[1:])
     holiday.rows.first.get_by_role("button", name="Done").tap()
     expect(page.locator("#inbox-note")).to_contain_text("ops was marked as read.")
+    page.set_viewport_size({"width": 390, "height": 300})
+    assert page.locator("#inbox-note p").evaluate("bar => innerHeight - bar.getBoundingClientRect().bottom") >= 12
     page.get_by_role("button", name="Undo").tap()
     expect(holiday.titles).to_have_text(rooms[1:])
 
@@ -131,6 +133,17 @@ def test_thumb_clears_rooms_by_swipe_or_button(new_context: NewContext, node: No
     assert holiday.unread() == {}
 
 
+@pytest.mark.sampled(group="short")
+def test_line_of_a_call_has_no_address(new_context: NewContext, node: Node) -> None:
+    holiday = Holiday(new_context(), node)
+    register(node, "Root", Role="admin")
+    device(node, "Root")("PUT", "/team/calls", URL="https://meet.example.org/{id}")
+    holiday.bob("POST", "/rooms/legal/calls")
+    open_page(holiday.page, "inbox")
+    holiday.page.click("#inbox-rooms")
+    expect(holiday.rows.first.locator(".lead").last).to_have_text("Bob 📞 Call")
+
+
 @pytest.mark.deep
 def test_request_stands_first_behind_many_pages_of_mentions_of_everybody(new_context: NewContext, node: Node) -> None:
     holiday = Holiday(new_context(), node)
@@ -138,6 +151,21 @@ def test_request_stands_first_behind_many_pages_of_mentions_of_everybody(new_con
     open_page(holiday.page, "inbox")
     expect(holiday.titles.first).to_have_text("legal")
     expect(holiday.rows.first).to_contain_text("@Ada sign?")
+
+
+@pytest.mark.deep
+def test_request_behind_more_messages_than_are_counted_is_done_and_undone(new_context: NewContext, node: Node) -> None:
+    holiday = Holiday(new_context(), node)
+    post_all(node, [("legal", "clerk", "filed")] * 3000)
+    holiday.page.reload()
+    open_page(holiday.page, "inbox")
+    expect(holiday.rows.first).to_contain_text("@Ada sign?")
+    holiday.rows.first.get_by_role("button", name="Done").click()
+    expect(holiday.titles).to_have_text(["kitchen", "Thread in ops"])
+    holiday.press("z")
+    expect(holiday.rows.first).to_contain_text("@Ada sign?")
+    holiday.page.click("#inbox-rooms")
+    expect(holiday.rows.first.get_by_role("link", name="mentions you Bob @Ada sign?")).to_be_visible()
 
 
 @pytest.mark.deep

@@ -1,7 +1,7 @@
 // The parts that the inbox's rows have in common.
 
 import { excerpt } from "../text/excerpt.js";
-import { t } from "../text/i18n.js";
+import { t, tc } from "../text/i18n.js";
 import { briefText, fullText } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
 import { icon } from "../ui/icons.js";
@@ -18,6 +18,7 @@ const excerpts = new WeakMap();
 
 /** @param {Message} message */
 function textView(message) {
+  if (message.Call) return html`<span>📞 ${tc("noun", "Call")}</span>`; // Its address is long, and cannot be followed here.
   if (!excerpts.has(message)) excerpts.set(message, excerpt(/** @type {any} */ (message), EXCERPT_MAX));
   return html`<bdi>${excerpts.get(message) || "…"}</bdi>`;
 }
