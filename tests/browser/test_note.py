@@ -44,8 +44,24 @@ def test_note_is_begun_among_the_pins_ticked_live_and_found(page: Page, node: No
     page.fill("#note-text", "")
     page.click("#note-save")
     expect(page.locator("#to-note")).to_be_hidden()
+    expect(page.locator("#note-byline")).to_contain_text("Note removed by Ada")
     page.get_by_role("button", name="Undo").click()
     expect(page.get_by_role("checkbox", checked=True)).to_have_count(2)
+
+
+@pytest.mark.sampled(group="short")
+def test_undo_takes_back_a_text_that_was_typed_over_the_note_and_keeps_later_lines(page: Page, node: Node) -> None:
+    bob = Colleague(node, "Bob")
+    bob.say("hello")
+    bob.do("PUT", "/note", Text="Status: open\nOwner: Bob", Base="")
+    as_ada(page, node).click("#to-note")
+    page.click("#note-edit")
+    page.fill("#note-text", "oops")
+    page.click("#note-save")
+    expect(page.locator("#note-byline")).to_contain_text("Last changed by Ada")
+    bob.do("PUT", "/note", Text="oops\nCause: the disk", Base="oops")
+    page.get_by_role("button", name="Undo").click()
+    expect(page.locator("#room-note .text")).to_have_text("Status: open\nOwner: Bob\nCause: the disk")
 
 
 @pytest.mark.sampled(group="long")

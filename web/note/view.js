@@ -14,6 +14,8 @@ import { RoomNote } from "./room-note.js";
 
 /** @typedef {import("../app.js").App} App */
 
+const REMOVAL_SHOWN_MS = 30 * 24 * 3600 * 1000;
+
 /** Shows the open room's note in `parent` until `closed` aborts. @param {HTMLElement} parent @param {App} app @param {AbortSignal} closed */
 export function showNote(parent, app, closed) {
   const { store, chat } = app;
@@ -73,7 +75,7 @@ class NoteView {
     const error = html`<p class="bad" id="note-error" role="alert" ?hidden=${!problem}>${problem}</p>`;
     if (!text && !draft) {
       const add = html`<button id="note-edit" type="button" @click=${() => this.#edit()}>${icon("note")}${t("Add a room note")}</button>`;
-      return [note && mayEdit && add, problem && error];
+      return [note && mayEdit && add, note && removalLine(note), problem && error];
     }
     // A draft stays in sight also if it cannot be saved any more, so that it can be copied.
     const actions = { save: this.#save, cancel: this.#cancel };
@@ -110,15 +112,16 @@ class NoteView {
   /** @param {import("./room-note.js").Choice} [choice] */
   #save = async (choice) => {
     const [{ model }, { chat, notice }] = [this, this.#app];
-    const before = model.text;
+    const { draft, text: before } = model;
     if (!(await model.save(choice))) {
       if (model.conflict) this.#focus("#note-conflict");
       return;
     }
     this.#focus("#note-edit");
-    // No earlier version is kept anywhere.
-    const restore = () => chat.setNote(this.#room, before, { base: "" }).catch((/** @type {unknown} */ problem) => notice(errorText(problem)));
-    if (before && !model.text) offerUndo(t("The note was removed."), restore);
+    // No earlier version is kept anywhere. Reversing only the draft leaves the changes that were merged into it.
+    const [text, base] = choice || !draft ? [before, model.text] : [draft.original, draft.text];
+    const restore = () => chat.setNote(this.#room, text, { base }).catch((/** @type {unknown} */ problem) => notice(errorText(problem)));
+    if (text && text !== base) offerUndo(model.text ? t("The note was saved.") : t("The note was removed."), restore);
   };
 
   #cancel = () => {
@@ -135,11 +138,21 @@ class NoteView {
   }
 }
 
+/** @param {string} at */
+const timeView = (at) => html`<time datetime=${at} title=${fullText(new Date(at))}>${briefText(new Date(at))}</time>`;
+
+/** Tells those who miss the note whom to ask. @param {import("../protocol.js").Note} note */
+function removalLine({ User, ChangedAt }) {
+  if (!User || !ChangedAt || Date.now() - Date.parse(ChangedAt) > REMOVAL_SHOWN_MS) return null;
+  // Translators: {time} is a time of day or a date.
+  const text = tx("Note removed by {name} · {time}", { name: html`<bdi>${shownName(User)}</bdi>`, time: timeView(ChangedAt) });
+  return html`<p class="note" id="note-byline">${text}</p>`;
+}
+
 /** @param {import("../protocol.js").Note} note */
 function byline({ User, ChangedAt }) {
   if (!ChangedAt) return null;
-  const at = new Date(ChangedAt);
-  const time = html`<time datetime=${ChangedAt} title=${fullText(at)}>${briefText(at)}</time>`;
+  const time = timeView(ChangedAt);
   // Translators: {time} is a time of day or a date.
   const text = User ? tx("Last changed by {name} · {time}", { name: html`<bdi>${shownName(User)}</bdi>`, time }) : tx("Last changed · {time}", { time });
   return html`<p class="note" id="note-byline">${text}</p>`;

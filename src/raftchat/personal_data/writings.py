@@ -69,10 +69,9 @@ def scheduled(subject: Subject) -> Rows:
 def notes(subject: Subject) -> Rows:
     """Yield the notes that the account has changed last. Others wrote in them too, so only a reader gets the text."""
     state = subject.state
-    for key, _ in sorted(state.notes.all()):
-        if (note := state.notes.get(key)) and note.by == subject.account.id:
-            row = subject.room(key) | {"At": time_text(note.changed_ms)}
-            yield row | {"Message": state.notes.text(key)} if subject.may_read(key) else row
+    for key, note in sorted(state.notes.changed_last_by(subject.account.id)):
+        row = subject.room(key) | {"At": time_text(note.changed_ms)}
+        yield row | {"Message": state.notes.text(key)} if subject.may_read(key) else row
 
 
 def past_reminders(subject: Subject) -> Rows:

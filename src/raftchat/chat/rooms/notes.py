@@ -92,7 +92,7 @@ class Note(NamedTuple):
     size_bytes: Natural
     """0: it was removed, which a resumed stream still has to tell."""
     by: Natural
-    """The account that changed it last. 0: that is deleted, or an import did not know it."""
+    """The account that changed or removed it last. 0: that is deleted, or an import did not know it."""
     changed_ms: Natural
 
 
@@ -124,6 +124,10 @@ class Notes(TablePart):
         """The rooms that have a note, in no order."""
         return [(key, note) for key, note in self._of.items() if note.size_bytes]
 
+    def changed_last_by(self, account: int) -> list[tuple[bytes, Note]]:
+        """The rooms whose note the account has changed or removed last, in no order."""
+        return [(key, note) for key, note in self._of.items() if note.by == account]
+
     def version(self, key: bytes) -> int:
         """The version of the room's note, or 0 if it has none."""
         return note.version if (note := self.get(key)) else 0
@@ -140,8 +144,8 @@ class Notes(TablePart):
         return _joined(self._pieces, key).decode() if self.get(key) else ""
 
     def editor(self, state: ChatState, key: bytes) -> str:
-        """The name of the account that changed the room's note last. Empty if there is none."""
-        note = self.get(key)
+        """The name of the account that changed or removed the room's note last. Empty if there is none."""
+        note = self._of.get(key)
         return state.accounts.by_id[note.by].name if note and note.by else ""
 
     def described(self, state: ChatState, key: bytes) -> dict[str, Any]:
@@ -149,7 +153,7 @@ class Notes(TablePart):
         shown = {"Text": self.text(key)}
         if user := self.editor(state, key):
             shown["User"] = user
-        if note := self.get(key):
+        if (note := self._of.get(key)) and note.changed_ms:
             shown["ChangedAt"] = rfc3339(note.changed_ms).decode()
         return shown
 
@@ -162,12 +166,10 @@ class Notes(TablePart):
             return "room_not_found"
         if given.replaces != self.last_change(key):
             return "note_busy"
-        if text := given.text.encode():
+        if (text := given.text.encode()) or self.get(key):
             by = given.session[0] if given.session else given.by
             changed_ms = min(given.changed_ms, TIME_MAX_MS) or entry.time_ms
             self._store(key, Note(entry.index, len(text), by if by in state.accounts.by_id else 0, changed_ms), text)
-        elif self.get(key):
-            self._store(key, Note(entry.index, 0, 0, 0), b"")
         return None
 
     def _store(self, key: bytes, note: Note, text: bytes) -> None:
@@ -192,10 +194,9 @@ class Notes(TablePart):
     @on(AccountDeleted)
     def _forget_editor(self, state: ChatState, deleted: AccountDeleted) -> None:
         """The text stays, because it is the room's and others have written in it."""
-        for key, note in self._of.items():
-            if note.by == deleted.account:
-                self._of[key] = note._replace(by=0)
-                self._journal.note(NoteChanged(key))
+        for key, note in self.changed_last_by(deleted.account):
+            self._of[key] = note._replace(by=0)
+            self._journal.note(NoteChanged(key))
 
     @on(TimeSetBack)
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:

@@ -987,7 +987,7 @@ class Note:
     version: int = 0
     """It rises with each change. 0: the room has no note."""
     user: str | None = None
-    """Who changed it last. Left out if that account is deleted."""
+    """Who changed or removed it last. Left out if that account is deleted."""
     changed_at: datetime | None = None
 
     @classmethod

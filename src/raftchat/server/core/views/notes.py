@@ -11,7 +11,7 @@ NOTE = api.shape(
         "Text": {"type": "string", "description": "Markdown. Empty: the room has no note."},
         "Version": {"type": "integer", "description": "It rises with each change. 0: the room has no note."},
     },
-    User={"type": "string", "description": "Who changed it last. Left out if that account is deleted."},
+    User={"type": "string", "description": "Who changed or removed it last. Left out if that account is deleted."},
     ChangedAt=api.TIME,
 )
 

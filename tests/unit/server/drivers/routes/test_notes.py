@@ -61,8 +61,17 @@ def test_note_shows_its_last_editor_and_is_nobodys_message(team):
     assert second["Version"] > first["Version"]
     assert team.set("hall", Joined=True).json() == before | {"NoteVersion": second["Version"]}
     assert team.ask("GET", "/me/inbox", team.yan).json() == []
-    assert put(team, team.zoe, " ", "@yan").json() == NONE
+    put(team, team.zoe, " ", "@yan")
     assert team.set("hall", Joined=True).json() == before
+
+
+def test_removed_note_tells_who_removed_it_until_that_account_is_deleted(team):
+    put(team, team.zoe, "plan")
+    removed = put(team, team.bob, "", "plan").json()
+    assert put(team, team.yan, "", "plan").json() == note(team) == removed
+    assert removed == NONE | {"User": "bob", "ChangedAt": removed["ChangedAt"]}
+    team.commit(account_commands.delete(team.account("bob"), ADMIN))
+    assert note(team) == NONE | {"ChangedAt": removed["ChangedAt"]}
 
 
 def test_changes_of_different_lines_are_merged_and_a_repeated_request_changes_nothing(team):
