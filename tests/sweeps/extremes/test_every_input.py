@@ -26,6 +26,8 @@ from tests.support.command_line import invoke
 from tests.support.fresh import FRESH
 from tests.support.nodes.cluster import with_limits
 from tests.support.nodes.people import register, token_of
+from tests.support.raw_mails import AS_MAIL, mail
+from tests.support.raw_mails import answer as raw_answer
 from tests.support.rest import bearer
 from tests.support.sample import sample
 from tests.support.server.mcp import META, MODERN, request
@@ -114,6 +116,8 @@ class Team:
         layout = [{"Type": "controls", "Controls": [{"Type": "datetime", "Name": "when"}]}]
         control = self.must("POST", "/rooms/hall", {"Message": "when?", "Layout": layout}, self.bot)["ID"]
         self.ids = [self.message, answer, later, control, self.hook["ID"]]
+        for each in (mail(), raw_answer("Again\n> Help!", "2", "1")):
+            assert self.client.post(self.hook["URL"], content=bytes(each), headers=AS_MAIL).text == "ok"
         self.must("PUT", "/me/rooms/hall", {"Section": "Work"})
         self.ids.append(self.must("GET", "/me/sections")[0]["ID"])
         bob = token_of(self.node, "bob")
