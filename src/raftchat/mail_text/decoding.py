@@ -33,7 +33,7 @@ POLICY = _RawFields()
 
 def decoded(data: bytes, charset: str | None) -> str:
     """Decode text by its label, as browsers read that. Valid UTF-8 wins, because programs mislabel it."""
-    label = (charset or "").partition("*")[0]
+    label = charset.partition("*")[0] if charset and charset.isascii() else ""
     if not data.isascii():
         with suppress(UnicodeDecodeError):
             return data.decode()

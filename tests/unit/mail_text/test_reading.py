@@ -74,6 +74,11 @@ def test_encoded_word_that_is_not_encoded_stays_legible() -> None:
     assert "Привет" in read("Subject: =?utf-8?Q?Привет?=\n\n".encode()).markdown
 
 
+def test_file_name_with_a_garbled_label_is_read() -> None:
+    raw = b"Content-Disposition: attachment; filename*=\xff''a.pdf\n\n%PDF"
+    assert [file.name for file in read(raw).files] == ["a.pdf"]
+
+
 def test_flowed_lines_are_joined() -> None:
     assert body(b"Content-Type: text/plain; format=flowed\n\none \ntwo\n> a \n> b\nend") == "one two\n> a b\nend"
 
