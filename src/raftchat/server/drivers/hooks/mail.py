@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from starlette.requests import Request
 
-from raftchat.chat.files.attachments import ATTACHMENTS_MAX
+from raftchat.chat.files.attachments import ATTACHMENTS_MAX, BINARY, Attachment
 from raftchat.chat.hooks.mail_threads import Mail
 from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.migrations import rules
@@ -21,6 +21,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.hooks.mail_reader import MailReader
 
 _ICON = "✉️"
+_PIXELS_MAX = 64_000_000
 
 
 async def post_mail(
@@ -52,12 +53,18 @@ async def post_mail(
         files = [*upload.files[1:], original]
         members = {
             "Hook": {"ID": hook.id, "Icon": _ICON, "Mail": stored.to_member()},
-            "Files": [file.attachment() for file in files],
+            "Files": [_harmless(file.attachment()) for file in files],
         }
         new = NewPost(Draft(mail.markdown, "", members), reply_to(_parent(services, room, identity.related)), author)
         # The key settles two deliveries at once. The state above knows a mail for longer, and from any hook.
         posted = await post_as_hook(services, hook.id, room, new, key or identity.fingerprint.encode(), files)
     return not posted.before
+
+
+def _harmless(file: Attachment) -> Attachment:
+    """Make a download of a picture that may be huge. It has no thumbnail, so each reader's page would decode it."""
+    pixels = file.get("Width", 0) * file.get("Height", 0)
+    return file | {"Type": BINARY} if file["Type"].startswith("image/") and not 0 < pixels <= _PIXELS_MAX else file
 
 
 def _parent(services: Services, room: bytes, related: list[str]) -> int | None:

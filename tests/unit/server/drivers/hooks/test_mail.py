@@ -17,6 +17,7 @@ import httpx2
 import pytest
 
 from raftchat.chat.commands import delete_message, remove_room
+from raftchat.chat.files.attachments import BINARY
 from raftchat.chat.keyspaces import Space
 from raftchat.ipc.file_requests import Holding
 from raftchat.mail_text.message import read_mail
@@ -89,6 +90,16 @@ def test_mail_is_posted_with_its_attachments_and_its_original(real: Support) -> 
         ("empty.txt", "text/plain", b""),
         ("original.eml", "message/rfc822", raw),
     ]
+
+
+@pytest.mark.slow
+def test_picture_that_could_stall_the_page_is_only_a_download(real: Support) -> None:
+    sent = mail()
+    for side in (8000, 20_000):
+        head = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + side.to_bytes(4) * 2 + bytes(9)
+        sent.add_attachment(head, "image", "png", filename="a.png")
+    sent.add_attachment(b"BM", "image", "bmp", filename="of unknown size.bmp")
+    assert [file["Type"] for file in real.posted(sent)["Files"][:-1]] == ["image/png", BINARY, BINARY]
 
 
 def test_mail_in_a_members_name_is_the_hooks_and_mentions_nobody(support: Support) -> None:
