@@ -155,6 +155,7 @@ test("what asks the user in person comes before newer messages for a crowd", () 
     assigned: ["direct", true, { Reminder: { ID: 1 } }, true],
     name: ["mention", true, { Mentions: ["me"] }],
     direct: ["direct", true, { Message: "📋 Ben assigned a task to you.", Reminder: { ID: 1 } }],
+    confirm: ["mention", false, { Mentions: ["all"], Confirm: true }],
     group: ["mention", false, { Mentions: ["me", "cy"] }],
     all: ["mention", false, { Mentions: ["all"], Urgent: true }],
     keyword: ["keyword", false, { Task: { State: "done", Assignee: "me" } }],

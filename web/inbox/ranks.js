@@ -28,6 +28,10 @@ const RANKS = [
   { holds: ({ Reason, Personal }) => Reason === "mention" && Personal, sign: BY_NAME },
   { holds: ({ Reason }) => Reason === "direct" },
   {
+    holds: ({ Post }) => Post.Confirm,
+    sign: { icon: "task", tone: "personal", text: /* Translators: said of a conversation */ t("asks you to confirm") },
+  },
+  {
     holds: ({ Reason, Post }, me) => Reason === "mention" && Post.Mentions?.includes(me),
     sign: { icon: "users", text: /* Translators: said of a conversation */ t("mentions your group") },
   },
