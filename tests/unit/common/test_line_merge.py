@@ -31,6 +31,7 @@ def merged(*texts: str) -> Merged:
         pytest.param("ab", "aBy", "aby", "aBy", id="repeated addition beside a change"),
         pytest.param("ab", "ABc", "aBc", "ABc", id="repeated change within a larger one"),
         pytest.param("ab", "aby", "abyz", "abyz", id="continued addition"),
+        pytest.param("abc", "axbc", "axc", "axc", id="added line that also replaces one"),
     ],
 )
 def test_changes_that_do_not_collide_are_all_kept(base, theirs, yours, result):

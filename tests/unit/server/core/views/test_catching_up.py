@@ -164,6 +164,22 @@ def test_summary_ends_where_the_search_for_requests_has_ended(office: Office, mo
     assert ids(rooms(office)["a"]["Personal"]) == [asked]
 
 
+def test_search_for_requests_that_runs_out_of_time_passes_none(tmp_path: Path) -> None:
+    with running(tmp_path, config=replace(FAST, search_time_max_ms=0)) as worker:
+        office = Office(worker)
+        office.create("a")
+        choose(office, "a", Joined=True)
+        bury(office)
+        asked = office.write(office.zoe, "@bob sign?")
+        bury(office)
+        assert [item[0] for item in office.inbox(office.bob, "unread=true")] == [asked]
+        shown = []
+        while room := rooms(office).get("a"):
+            shown += ids(room["Personal"])
+            choose(office, "a", ReadID=room["UpTo"])
+        assert shown == [asked]
+
+
 def test_starred_rooms_come_first_and_only_those_of_the_sidebar_count(office: Office) -> None:
     direct = office.ask("POST", "/direct", office.zoe, {"Users": ["bob"]}).json()["Name"]
     for room in ("muted", "left"):
