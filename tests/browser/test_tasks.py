@@ -85,6 +85,24 @@ def test_the_second_to_take_a_task_is_told_who_has_it(new_context: NewContext, n
     assert len(held) == 1
 
 
+@pytest.mark.sampled(group="short")
+def test_the_open_task_of_a_disabled_account_is_shown_as_free(new_context: NewContext, node: Node) -> None:
+    register(node, "Ada", Role="admin")
+    ben = Colleague(node, "Benjamin")
+    asked = ben.say("a question")
+    ben.do("PUT", f"/messages/{asked}/task", Assignee="Benjamin")
+    page = visit_as(new_context().pages[0], node, "Ada")
+    message = row(page, asked)
+    expect(control(message, "Benjamin")).to_be_visible()
+    expect(control(message, "Take")).to_have_count(0)
+    device(node, "Ada")("POST", "/users/Benjamin/disable").raise_for_status()
+    expect(mark(message)).not_to_contain_text("Benjamin")
+    control(message, "Take").click()
+    expect(control(message, "Ada")).to_be_visible()
+    page.get_by_role("button", name="Undo").click()
+    expect(control(message, "Take")).to_be_visible()
+
+
 @pytest.mark.sampled(group="medium")
 def test_a_support_room_is_switched_on_and_worked_off_on_a_phone(new_context: NewContext, node: Node) -> None:
     register(node, "Ada", Role="admin")

@@ -1,6 +1,7 @@
 // The mark of a task: its state and its assignee, which are also its controls.
 
 import { slots } from "../slots.js";
+import { people } from "../state/people.js";
 import { mayCurate } from "../state/room-settings.js";
 import { t, tc } from "../text/i18n.js";
 import { avatar } from "../ui/avatar.js";
@@ -28,8 +29,11 @@ export function addMarks(app) {
 /** @param {App} app @param {Message} message @param {string} room */
 export function markView(app, message, room, tabIndex = 0) {
   if (!message.Task) return null;
-  const [{ store }, { State, Assignee }] = [app, message.Task];
+  const [{ store }, { State, Assignee: holder }] = [app, message.Task];
   const isDone = State === "done";
+  // Nobody works on the open task of a disabled account, so it is free. The server lets anybody take it.
+  const Assignee = holder && !isDone && people.get(holder)?.Disabled ? undefined : holder;
+  const shown = { ...message, Task: { State, Assignee } };
   const mayMake = mayCurate(store, room);
   // In a room for announcements, the assignee may change it too. But they could not undo its removal.
   const may = mayMake || (Assignee === store.account?.User && Assignee && !store.rooms.get(room)?.archived);
@@ -38,7 +42,7 @@ export function markView(app, message, room, tabIndex = 0) {
   const button = (/** @type {import("./actions.js").Action} */ action, /** @type {string} */ label, /** @type {unknown} */ content) => html`
     <button type="button" data-act="task-${action}" tabindex=${tabIndex} title=${may ? label : null} ?disabled=${!may}
       aria-haspopup=${action === "assign" ? "dialog" : null}
-      @click=${(/** @type {any} */ { detail, currentTarget }) => detail > 1 || act(app, action, room, message, currentTarget)}>
+      @click=${(/** @type {any} */ { detail, currentTarget }) => detail > 1 || act(app, action, room, shown, currentTarget)}>
       ${content}<span class="hidden"> ${label}</span></button>`;
   const isFree = may && !isDone && !Assignee;
   // The state's word is no button: "Open" reads like a way to the thread, and must not close the task.

@@ -165,7 +165,7 @@ class Tasks(TablePart):
             return "announcements_only"
         if isinstance(given, RemoveTask) or given.assignee in (None, holder):
             return None
-        if holder not in (0, given.by, given.replaces):
+        if holder not in (given.by, given.replaces) and may_be_assigned(state, holder, key):
             return "task_taken"
         return None if not given.assignee or may_be_assigned(state, given.assignee, key) else "assignee_unfit"
 

@@ -93,6 +93,13 @@ def test_of_two_people_who_take_a_task_at_once_the_second_learns_who_has_it(desk
     assert desk.task(desk.zoe, id, Assignee="zoe", Replaces="bob").is_success, "nobody loses it"
 
 
+def test_a_disabled_account_keeps_its_task_only_until_somebody_takes_it(desk: Helpdesk) -> None:
+    desk.task(desk.bob, id := desk.question(), Assignee="bob")
+    desk.commit(accounts.disable(desk.account("bob"), ADMIN))
+    assert desk.marks()[id] == OPEN | {"Assignee": "bob"}, "the account may be enabled again"
+    assert desk.task(desk.yan, id, Assignee="yan").json() == OPEN | {"Assignee": "yan"}
+
+
 def test_a_task_needs_a_first_message_a_reader_and_an_assignee_who_can_work_on_it(desk: Helpdesk) -> None:
     id = desk.question()
     problem(desk.task(desk.yan, desk.reply(desk.yan, id, room=ROOM)), 409, "task_on_reply", retryable=False)
