@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import chain
 from typing import Annotated
 
 from raftchat.chat.accounts.accounts import Session
@@ -75,13 +76,13 @@ class MyTasksFeed(AccountFeed):
 
     def _with_other_rooms(self, applied: Slice) -> Iterable[int]:
         """The accounts whose lists may have gained or lost a whole room, by its archive, the trash or their rights."""
-        with_tasks = self._services.replica.state.tasks.rooms
-        keys = {each.key for each in applied.events(AccessChanged)} | {
-            key for (key,) in applied.events(SettingsChanged)
-        }
-        if any(key in with_tasks for key in keys):
+        state = self._services.replica.state
+        changes = [each for each in applied.events(AccessChanged) if each.key in state.tasks.rooms]
+        is_or_was_public = any(each.was_public or each.key not in state.access.rooms for each in changes)
+        if is_or_was_public or any(key in state.tasks.rooms for (key,) in applied.events(SettingsChanged)):
             return self._by_account
-        return [each.account for each in applied.events(ExternalChanged)]
+        externals = (each.account for each in applied.events(ExternalChanged))
+        return chain(externals, *(each.accounts for each in changes))
 
     def _send_counts(self, subscription: Subscription, session: Session, *, is_changed: bool) -> None:
         counts = TaskCounts(*(count_own(self._services, session, role) for role in (Role.ASSIGNEE, Role.WAITING)))

@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 from websockets.sync.client import ClientConnection
@@ -19,7 +20,8 @@ from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
 from raftchat.chat.tasks.commands import SetTask
 from raftchat.chat.team.commands import set_closed
-from raftchat.server.core.views.tasks import COUNT_MAX
+from raftchat.server.core.feeds import tasks as feed
+from raftchat.server.core.views.tasks import COUNT_MAX, count_own
 from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.tasks import ROOM, Helpdesk, running_helpdesk
@@ -168,18 +170,31 @@ def test_an_external_person_has_tasks_only_in_their_rooms_and_names_only_people_
     assert (desk.marks()[id], desk.lists(desk.bob)) == (OPEN, ([], []))
 
 
-def test_archived_and_trashed_rooms_leave_the_lists_until_they_return(desk: Helpdesk) -> None:
-    id, key = desk.question(), ROOM.encode()
-    desk.task(desk.yan, id, Assignee="yan")
+@pytest.mark.parametrize("room", [ROOM, NAME])
+def test_archived_and_trashed_rooms_leave_the_lists_until_they_return(desk: Helpdesk, room: str) -> None:
+    id, key = desk.write(desk.zoe, "help", room), room.encode()
+    desk.task(desk.yan, id, room, Assignee="yan")
     archive, unarchive = (ChangeSettings(archived=value).command(key) for value in (True, False))
     with desk.socket(desk.yan, "?tasks=true") as socket:
         assert next_with(socket, "MyTasks")["MyTasks"] == {"ForMe": 1, "Waiting": 0}
         for away, back in ((archive, unarchive), (TrashRoom(0).command(key), RestoreRoom().command(key))):
             desk.commit(away)
             assert (desk.lists(desk.yan), next_with(socket, "MyTasks")["MyTasks"]["ForMe"]) == (([], []), 0)
-            assert desk.task(desk.yan, id, **DONE).json()["code"] in ("room_archived", "message_not_found")
+            assert desk.task(desk.yan, id, room, **DONE).json()["code"] in ("room_archived", "message_not_found")
             desk.commit(back)
             assert (desk.lists(desk.yan), next_with(socket, "MyTasks")["MyTasks"]["ForMe"]) == (([id], []), 1)
+
+
+def test_a_change_of_members_makes_only_their_own_tasks_be_counted_again(desk: Helpdesk) -> None:
+    desk.task(desk.zoe, desk.write(desk.yan, "mine", NAME), NAME)
+    with desk.socket(desk.yan, "?tasks=true") as socket, patch.object(feed, "count_own", wraps=count_own) as counting:
+        assert next_with(socket, "MyTasks")["MyTasks"]["Waiting"] == 1
+        counting.reset_mock()
+        assert desk.let_in("bob").is_success
+        assert counting.call_count == 0
+        for change, waiting in ((desk.take_out, 0), (desk.let_in, 1)):
+            assert change("yan").is_success
+            assert next_with(socket, "MyTasks")["MyTasks"]["Waiting"] == waiting
 
 
 def test_a_room_opens_a_task_for_each_thread_but_not_for_calls_or_automatic_mails(desk: Helpdesk) -> None:
