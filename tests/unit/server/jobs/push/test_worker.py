@@ -27,6 +27,7 @@ from raftchat.server.core.actions.posting import check_as
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.outgoing import sender
 from raftchat.server.jobs.push import backlog, devices, keyword_rooms
+from raftchat.server.jobs.timer import tasks
 from tests.support.rest import problem
 from tests.support.server import changes
 from tests.support.server.faults import plant
@@ -65,6 +66,15 @@ def test_direct_messages_replies_and_loud_rooms_are_pushed(away: Away) -> None:
     away.set("b", Notify="all")
     away.write(away.zoe, "x" * 20_000, "b")
     wait_for("a plain message", lambda: away.phone.texts[-1] == "x" * 300 + "…")
+
+
+def test_a_notice_about_a_task_is_pushed_without_the_tasks_text(away: Away, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(tasks, "UNDO_S", 0)
+    away.worker.call(away.worker.raft.know_keys)
+    id = away.write(away.zoe, "the printer is on fire")
+    away.ask("PUT", f"/rooms/a/messages/{id}/task", away.zoe, {"Assignee": "yan"}).raise_for_status()
+    wait_for("a push", lambda: away.phone.pushes)
+    assert away.texts_until_last() == ["📋 zoe assigned a task in #a to you."]
 
 
 def test_a_direct_call_stays_on_the_screen_and_keeps_its_link_out_of_the_push(away: Away) -> None:
