@@ -6,6 +6,7 @@ import statistics
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
+from functools import partial
 from itertools import batched
 
 import pytest
@@ -16,6 +17,7 @@ from raftchat import _log
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.tasks.commands import ImportTask
+from raftchat.config import Config
 from tests.support.server.tasks import ROOM, Helpdesk, running_helpdesk
 
 MANY, FEW, OPEN, ROUNDS = 100_000, 10, 20, 200
@@ -52,7 +54,9 @@ def fill(desk: Helpdesk, done: int) -> None:
 @pytest.fixture(scope="module")
 def desks(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Helpdesk]]:
     with ExitStack() as stack:
-        desks = [stack.enter_context(running_helpdesk(tmp_path_factory.mktemp("desk"))) for _ in range(2)]
+        # One segment each: the fake Raft process looks at all of them for each post, in the thread that is measured.
+        helpdesk = partial(running_helpdesk, segment_size_bytes=Config().segment_size_bytes)
+        desks = [stack.enter_context(helpdesk(tmp_path_factory.mktemp("desk"))) for _ in range(2)]
         for desk, done in zip(desks, (MANY, FEW), strict=True):
             desk.worker.client.timeout = 600
             desk.worker.call(lambda desk=desk, done=done: fill(desk, done))

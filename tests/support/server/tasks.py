@@ -53,8 +53,8 @@ class Helpdesk(Office):
 
 
 @contextmanager
-def running_helpdesk(folder: Path) -> Iterator[Helpdesk]:
-    with running(folder, config=FAST) as worker:
+def running_helpdesk(folder: Path, **options: Any) -> Iterator[Helpdesk]:
+    with running(folder, config=FAST, **options) as worker:
         desk = Helpdesk(worker)
         desk.write(desk.zoe, "Ask here.", ROOM)
         desk.commit(ChangeSettings.of({"TaskPerThread": True}).command(ROOM.encode()))
