@@ -457,7 +457,7 @@ def scenes(team: Team) -> Iterator[Callable[[Walker, Team], None]]:
     yield empty_pages
     team.fill()
     with bolt(HERE / "shop_bot.py", team.node.url, team.bot):
-        yield from (inbox, sidebar, room, room_note, room_settings, messages, composer, files, search, lists_for_later)
-        yield from (users, own_account, filled_pages, bots, calls, mail, incoming_mail, as_newcomer)
+        yield from (inbox, sidebar, room, room_note, room_settings, messages, composer, urgent, files, search)
+        yield from (lists_for_later, users, own_account, filled_pages, bots, calls, mail, incoming_mail, as_newcomer)
     team.node.kill()
     yield offline

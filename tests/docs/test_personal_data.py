@@ -17,7 +17,10 @@ from tests.support.repository import ROOT
 
 ROWS = {
     "Messages": "rooms changes answers purges preview_requests link_previews bot_places built_in_calls",
+    "[Mails into rooms](../programs/mail.md)": "mail_threads",
     "Reactions": "conversation",
+    "Tasks": "tasks",
+    "Urgent messages": "urgent",
     "Scheduled": "schedule files tickets nudges",
     "Notices": "alerts directs",
     "Account": "accounts profiles status_ends factors sign_on externals grantors bots suspensions lapses openness",
@@ -32,9 +35,9 @@ ROWS = {
 IMPERSONAL = """
     gaps policies removed_rooms feature_level orphans health join_tokens domain clock calls vacuum takeovers restores
     offsite_copies dismissals restart_turns time_corrections team_settings default_rooms audit_limit mail_settings
-    bucket expired_rooms due_notices migrations
+    bucket expired_rooms due_notices migrations rung_alerts
 """
-OUTLAST_ACCOUNTS = "rooms changes answers purges link_previews topics room_settings emoji downloads"
+OUTLAST_ACCOUNTS = "rooms changes answers purges link_previews topics room_settings emoji downloads mail_threads"
 """The parts with personal data that the deletion of an account leaves alone. The page says that these stay."""
 PERSONAL_FILES = "log/ snapshots/ files/ incoming/"
 """They hold the state, and the deadline for erasing covers them."""

@@ -58,6 +58,7 @@ from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
+from raftchat.chat.rooms.notes import Note
 from raftchat.chat.rooms.sections import AddSection
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
@@ -72,6 +73,7 @@ from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
 from raftchat.chat.team.member_rights import SetSwitches
 from raftchat.chat.team.settings import ChangeTeamSettings
+from raftchat.chat.urgent.limits import Sent
 from raftchat.config import Config
 from raftchat.table.keyspace import Keyspace
 from tests.support.reference_log.log import Entry
@@ -196,6 +198,9 @@ def full_state() -> ChatState:
     state.lapses.lapsed.add(9)
     state.openness.uninvited.add(10)
     state.nudges.latest[2] = Nudge(b"kept", 3, 10, 1000)
+    state.notes._of[b"kept"] = Note(3, 0, 0, 1000)
+    state.urgent.sent.append(Sent(1000, 10, "kept", (9,)))
+    state.rung_alerts.load([(1, 1000)], state)
     state.due_notices.add(Topic.UPGRADE)
     return state
 

@@ -511,6 +511,11 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/polls/{id}", "put"): [("/rooms/a/polls/1", b"", 401)],
         ("/rooms/{room}/messages/{id}/missing", "get"): [("/rooms/a/messages/1/missing", b"", 401)],
         ("/rooms/{room}/messages/{id}/missing/remind", "post"): [("/rooms/a/messages/1/missing/remind", b"", 401)],
+        ("/rooms/{room}/messages/{id}/urgent", "get"): [("/rooms/a/messages/1/urgent", b"", 401)],
+        ("/rooms/{room}/hooks/{id}/urgent", "put"): [("/rooms/a/hooks/1/urgent", b"{", 400)],
+        ("/users/{user}/availability", "get"): [("/users/eve/availability", b"", 401)],
+        ("/rooms/{room}/note", "get"): [("/rooms/a/note", b"", 200)],
+        ("/rooms/{room}/note", "put"): [("/rooms/a/note", b"{", 401)],
         ("/rooms/{room}/calls", "post"): [("/rooms/a/calls", b"", 401)],
         ("/team/logo", "get"): [("/team/logo", b"", 404)],
         ("/team/logo", "put"): [("/team/logo", b"{", 422)],
@@ -542,7 +547,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
             if "$ref" in documented:
                 documented = DOCUMENT["components"]["responses"][documented["$ref"].rsplit("/", 1)[1]]
             for header in documented.get("headers", {}):
-                sometimes = header in ("Link", "Idempotent-Replayed", "X-Link-Preview", "X-Layout")
+                sometimes = header in ("Link", "Idempotent-Replayed", "X-Link-Preview", "X-Layout", "X-Not-Rung")
                 assert header.lower() in head or sometimes, (url, header)
             if "content" in documented:
                 assert re.search(r"content-type: ([^;\r]+)", head)[1] in documented["content"]  # type: ignore[index]
