@@ -259,6 +259,8 @@ class MessageImported(Struct, frozen=True):
     commands: list[Command] = field(default_factory=list)
     last_commands: list[Command] = field(default_factory=list)
     """These follow all messages, so that no later message undoes them."""
+    commands_after_rights: list[Command] = field(default_factory=list)
+    """These wait until each account has its role and its rooms. Until then, an external person may lack a room."""
 
 
 OF_EVERY_PART = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored, Exported)

@@ -74,6 +74,7 @@ class History:
         self._ids: dict[Ref, int] = {}
         self._gone: set[Ref] = set()
         self._last_commands: list[Command] = []
+        self._commands_after_rights: list[Command] = []
 
     def add_all(
         self, messages: Iterable[tuple[int, Message]], gone: Iterable[tuple[int, GoneMessage]], *, may_overlap: bool
@@ -89,8 +90,13 @@ class History:
             self._add(copies)
         self._add_edits(before_ms=TIME_MAX_MS)
         for command in self._last_commands:
-            self._log.append(command, "a task, or a thread that was left", command.key.decode())
+            self._log.append(command, "a thread that was left", command.key.decode())
         self._roster.attention.add_followers()
+
+    def finish(self) -> None:
+        """Call it after `Roster.finish`."""
+        for command in self._commands_after_rights:
+            self._log.append(command, "a task", command.key.decode())
 
     def _add_edits(self, *, before_ms: int) -> None:
         while self._edits and self._edits[0].time_ms < before_ms:
@@ -267,6 +273,7 @@ class History:
         except MALFORMED as error:
             self._lose(UNREADABLE, f"{_where(imported.key, message)}: {error}")
         self._last_commands += imported.last_commands
+        self._commands_after_rights += imported.commands_after_rights
         for command in imported.commands:
             if refusal := self._log.refusal_of(command):
                 self._lose(f"part of a message: {refusal}", _where(imported.key, message))

@@ -303,6 +303,7 @@ def _write_log(
         Extras(new, staging, roster, history, lose).add_all()
         add_member_rights(new, staging, roster, lose, is_single=is_single)
         roster.finish(retention=is_single, closed=plan.closed)
+        history.finish()
         add_default_rooms(new, staging, roster, lose)
         roster.write_links(time.time_ns() // 1_000_000)
         new.apply()

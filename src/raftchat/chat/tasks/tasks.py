@@ -183,7 +183,9 @@ class Tasks(TablePart):
     def _apply_import(self, state: ChatState, entry: Entry, given: ImportTask) -> str | None:
         if refusal := _unfit_message(state, entry.key, given.id):
             return refusal
-        people = (_existing(state, account) for account in (given.assignee, given.author, given.maker))
+        keeps_assignee = given.state == "done" or state.may_read(given.assignee, entry.key)
+        assignee = given.assignee if keeps_assignee else 0
+        people = (_existing(state, account) for account in (assignee, given.author, given.maker))
         self.news.pop((entry.key, given.id), None)
         self._change(state, Changed(2 * entry.index, given.id, entry.key), Task(given.state == "done", *people))
         return None
@@ -303,9 +305,9 @@ class Tasks(TablePart):
         if (line := imported.line.get("Task")) is not None:
             given = msgspec.convert(line, _Imported)
             assignee, maker = (imported.account_of(name) or 0 if name else 0 for name in (given.assignee, given.by))
-            # After the replies, which would reopen it.
+            # After the replies, which would reopen it, and after the roles, which would take its assignee.
             task = ImportTask(imported.id, given.state, assignee, imported.author, maker)
-            imported.last_commands.append(task.command(imported.key))
+            imported.commands_after_rights.append(task.command(imported.key))
 
     def summary(self) -> dict[str, Any]:
         return {
