@@ -9,6 +9,7 @@ from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.attention.push import SetPolicy
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
 from raftchat.chat.bots import bots
@@ -26,6 +27,7 @@ from raftchat.chat.commands import (
     trim_rooms,
 )
 from raftchat.chat.conversation.commands import pin, react
+from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.messages.message import encode_post
@@ -211,12 +213,19 @@ class RandomTeam(Team):
                 digest, size_bytes = FileStore(str(self.folder / "old")).add(file)
             self.files.append(digest)
             members["Files"] = [attachment(digest, "a.txt", size_bytes)]
+        if self.state.level >= 7:
+            members |= {"Confirm": self.last_index % 4 == 0, "Urgent": self.last_index % 5 == 0}
         posts[self.post(name, room, **members)] = members | {"User": name}
+        if members.get("Confirm"):
+            self.attempt(react(room, self.last_index, self.ids[NAMES[self.last_index % 3]], CONFIRMED))
 
     def _choose(self, name, id, room):
         choices = {"read_id": 1}, {"joined": True}, {"joined": False}, {"starred": True}, {"notify": "all"}
         self.mark(name, room, **self.random.choice(choices))
         self.attempt(MoveRoom(id, f"section {len(room) % 2}").command(room))
+        if self.state.level >= 7 and name != "ci":
+            urgent_from = ("everybody", "people", "nobody")[self.last_index % 3]
+            self.attempt(ChangePersonSettings(id, urgent_from=urgent_from).command())
 
     def _set_up(self, name, id, room):
         self.attempt(SetNote(f"note {self.last_index}", self.state.notes.last_change(room), by=id).command(room))

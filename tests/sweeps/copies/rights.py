@@ -7,6 +7,7 @@ from typing import NamedTuple
 from raftchat import _log
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, SessionKind, begin_session
 from raftchat.chat.bots.bots import ChangeBot, Tokens
+from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.datadir import snapshot
 from tests.support.rest import bearer
 from tests.support.server.lived_in import FAR_MS
@@ -28,7 +29,7 @@ class Right(NamedTuple):
 
 
 def rights_in(directory, room_names, files):
-    """The set of everybody's rights. This tries posts and edits, so it changes the directory."""
+    """The set of everybody's rights. This tries posts and other writes, so it changes the directory."""
 
     def prepare(raft):
         raft.snapshot = next(iter(snapshot.paths(str(directory / "snapshots"))), None)
@@ -72,6 +73,10 @@ class _Visitor:
         self._right = partial(Right, who)
         self._own = []
         """Room, ID and text of the messages under its name."""
+        self._first = {}
+        """By room: the ID of its oldest first message."""
+        self._asking = []
+        """Room, ID and text of the messages that ask for confirmation."""
 
     def _ask(self, method, path, body=None):
         answer = self._client.request(method, path, json=body, headers=self._headers)
@@ -90,6 +95,9 @@ class _Visitor:
         right = self._right
         for person in self._get("/team/people", "People"):
             yield right("sees the person", person["User"], (person.get("Role"), person.get("Disabled")))
+            yield right(
+                "sees the availability of", person["User"], str(self._get(f"/users/{person['User']}/availability"))
+            )
         yield from (right("downloads", digest) for digest in files if self._ask("GET", f"/files/{digest}/a").is_success)
         for room in self._get("/me/rooms"):
             is_joined = room["Joined"] and "Invited" not in room  # That lasts only while something is unread.
@@ -125,13 +133,21 @@ class _Visitor:
         right, threads = self._right, {}
         for message in self._get(f"/rooms/{room}?limit=200&placeholders=true"):
             text = message["Message"].partition("\n")[0]  # An import names a missing file in a further line.
-            reactions = frozenset(user for each in message.get("Reactions", ()) for user in each["Users"])
-            shown = text, message["User"], reactions, *map(message.get, ("ThreadOnly", "Pinned", "Gone", "Replies"))
-            yield right("reads in", room, shown)
+            reactions = frozenset(
+                (each["Emoji"], user) for each in message.get("Reactions", ()) for user in each["Users"]
+            )
+            marks = map(message.get, ("ThreadOnly", "Pinned", "Gone", "Replies", "Confirm", "Urgent"))
+            yield right("reads in", room, (text, message["User"], reactions, *marks))
+            if "Confirm" in message:
+                self._asking.append((room, message["ID"], text))
+                if answers := self._get(f"/rooms/{room}/messages/{message['ID']}/missing"):
+                    yield right("sees who is missing in", room, (text, answers["Asked"], *answers["Missing"]))
             if task := message.get("Task"):
                 yield right("sees a task in", room, (text, *task.items()))
             if "Thread" in message:
                 threads.setdefault(message["Thread"], text)
+            elif "Gone" not in message:
+                self._first.setdefault(room, message["ID"])
             if message["User"] == self._who:
                 self._own.append((room, message["ID"], text))
         for root in threads:
@@ -145,7 +161,16 @@ class _Visitor:
         for room, id, text in self._own:
             if self._ask("PATCH", f"/rooms/{room}/messages/{id}", {"Message": "edited"}).is_success:
                 yield self._right("edits in", room, text)
+        for room, id, text in self._asking:
+            if self._ask("PUT", f"/rooms/{room}/messages/{id}/reactions/{CONFIRMED}").is_success:
+                yield self._right("confirms in", room, text)
+        for room, id in self._first.items():
+            if self._ask("PUT", f"/rooms/{room}/messages/{id}/task", {"State": "open"}).is_success:
+                yield self._right("opens a task in", room)
         for room in rooms:
             self._ask("PUT", f"/rooms/{room}", {"Create": True})  # A name that is free again can be taken.
             if self._ask("POST", f"/rooms/{room}", {"User": self._who, "Message": "hello"}).is_success:
                 yield self._right("posts to", room)
+            note = {"Text": self._who, "Base": self._get(f"/rooms/{room}/note", "Text") or ""}
+            if self._ask("PUT", f"/rooms/{room}/note", note).is_success:
+                yield self._right("edits the note of", room)

@@ -105,6 +105,6 @@ def test_import_of_a_0_4_0_export_only_frees_deleted_names_and_enables_pushes_an
     rooms = re.findall(r'^{"Room":"(.+?)"', original(2).export.read_text(), re.MULTILINE)
     assert rooms
     assert {right.verb for right in gained if right.subject in rooms} == set()
-    assert {right.verb for right in gained} == {"posts to", "finds pushes"}
+    assert {right.verb for right in gained} == {"posts to", "edits the note of", "finds pushes"}
     assert "names of deleted private rooms are free again" in report
     assert "pushes are on" in report
