@@ -111,7 +111,9 @@ def _parsed(services: Services, session: Session | None, room: bytes, body: obje
     text = "" if files and "Message" not in body else _string(body, "Message")
     # A served preview, which a program posts back, is an object.
     preview = named if type(named := body.get("LinkPreview")) is str else None
-    options = {"Confirm": _asks_to_confirm(services, session, body), "Urgent": _is_true(body.get("Urgent"))}
+    options = {"Confirm": asks_to_confirm(services, body), "Urgent": _is_true(body.get("Urgent"))}
+    if options["Confirm"] and session is None:
+        raise login_required()
     draft = Draft(text, members={name: True for name, is_chosen in options.items() if is_chosen})
     return NewPost(draft, reply, _user(session, body), files, preview, layout_in(body))
 
@@ -159,12 +161,10 @@ def _is_true(value: object) -> bool:
     return value is True or value == "true"  # A form has only text.
 
 
-def _asks_to_confirm(services: Services, session: Session | None, body: dict[str, Any]) -> bool:
+def asks_to_confirm(services: Services, body: dict[str, Any]) -> bool:
     """Whether a body sets `Confirm`. Raises Problem."""
     if not _is_true(body.get("Confirm")):
         return False
-    if session is None:
-        raise login_required()
     if services.replica.state.level < CONFIRM_LEVEL:
         raise upgrade_pending()
     return True

@@ -24,7 +24,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.former_requests import HOOK
 from raftchat.server.core.access.identity import digest_of
 from raftchat.server.core.access.respond import api_headers, json_response, no_content, text_headers
-from raftchat.server.core.actions.new_post import Draft, NewPost, reply_to
+from raftchat.server.core.actions.new_post import Draft, NewPost, asks_to_confirm, reply_to
 from raftchat.server.core.actions.posting import post_as_hook
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
@@ -184,8 +184,11 @@ async def _post(services: Services, request: Request) -> Response:
         # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
         content = {"User": author, "ReplyTo": parent, "Message": message.markdown}
         key = digest_of(orjson.dumps([hook.secret, delivery, content])).hex().encode()
-    draft = Draft(message.markdown, message.mentions, {"Hook": _hook_member(hook, format, payload)})
-    escalation = escalated(services, hook, payload, draft)
+    members = {
+        "Hook": _hook_member(hook, format, payload),
+        "Confirm": is_message and asks_to_confirm(services, payload),
+    }
+    escalation = escalated(services, hook, payload, Draft(message.markdown, message.mentions, members))
     posted = await post_as_hook(services, hook.id, hook.key, NewPost(escalation.draft, reply_to(parent), author), key)
     await remember(services, escalation)
     what += escalation.remark
@@ -318,6 +321,7 @@ def _schemas(config: Config) -> Json:
         "link_names": "Whether a typed `@channel`, `@here` or `@all` is a mention. Missing: in `text` it is.",
         "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
         "Urgent": "Not part of Slack's format. `true`: it is a critical alert, for a hook with `UrgentFor`.",
+        "Confirm": "Not part of Slack's format. `true`: the people in the room are asked to confirm the message.",
         "icon_emoji": "Becomes `Hook.Icon`.",
         "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
         "thread_ts": "The message to reply to: its ID, or its `ts` from Slack's API. If it is gone: 404.",

@@ -67,6 +67,10 @@ class Readers(People):
         call = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": name, "arguments": arguments}}
         return self.ask("POST", "/mcp", token, call).json()["result"]
 
+    def by_hook(self, **more):
+        url = self.ask("POST", "/rooms/hall/hooks", self.zoe, {"Label": "HR"}).raise_for_status().json()["URL"]
+        return self.ask("POST", url[url.index("/hooks/") :], body={"text": "Read the policy", **more})
+
     def set_role(self, name, role):
         self.commit(account_commands.set_role(self.account(name), role, ADMIN))
 
@@ -141,6 +145,14 @@ def test_form_and_scheduled_message_keep_the_request(team):
     assert team.ask("GET", "/rooms/hall").json()[-1]["Confirm"]
 
 
+def test_incoming_hook_asks_for_confirmation_and_an_administrator_sees_who_is_missing(team):
+    team.set_role("zoe", Role.ADMIN)
+    for value in ("by Friday", True):
+        team.by_hook(Confirm=value).raise_for_status()
+    ids = [each["ID"] for each in team.ask("GET", "/rooms/hall").json()[-2:]]
+    assert [team.missing(id) for id in ids] == ["nothing_asked", ["bob", "yan", "zoe"]]
+
+
 def test_guest_cannot_ask_for_confirmation(team):
     answer = team.ask("POST", "/rooms/hall", body={"User": "guest", "Message": "Sign", "Confirm": True})
     assert answer.json()["code"] == "login_required"
@@ -151,6 +163,9 @@ def test_asking_and_reminding_wait_for_the_upgrade(tmp_path):
         team = Readers(worker)
         answer = team.ask("POST", "/rooms/hall", team.zoe, {"Message": "Sign", "Confirm": True})
         assert (answer.json()["code"], team.state.room(b"hall")) == ("upgrade_pending", None)
+        team.set_role("zoe", Role.ADMIN)
+        team.say("hall", "hello")
+        assert team.by_hook(Confirm=True).json()["code"] == "upgrade_pending"
         poll = team.poll()
         assert (team.missing(poll), team.remind(poll)) == (["bob", "yan"], "upgrade_pending")
 
