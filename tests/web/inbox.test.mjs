@@ -207,6 +207,22 @@ test("one's name in a muted room marks that room and counts in the tab, but @all
   assert.deepEqual(signs(), [true, 6], "marking it as unread brings it back");
 });
 
+test("an urgent message in a muted room counts once the server lists it, also after an edit", async (t) => {
+  const { store, lists, pass, tell } = connected(t);
+  store.noteRoom("muted").notify = "nothing";
+  tell("Notifications", { Keywords: [], NameInMuted: false });
+  const Post = { ...named(4), Urgent: true };
+  for (const event of ["message", "edited"]) {
+    tell(event, "muted", Post);
+    await pass(1000);
+    await lists.answer({ results: [{ RoomName: "muted", Post, Reason: "mention" }], next: null, index: 10 });
+    assert.deepEqual([store.inboxCount, isBold(store, "muted")], [1, true]);
+  }
+  store.rooms.get("muted").doneID = 4;
+  store.changed("read", "muted");
+  assert.equal(store.inboxCount, 0);
+});
+
 test("without a stream, the inbox counts what the server lists of a muted room, and drops a room that is muted later", async (t) => {
   const { store, lists, pass } = connected(t);
   store.noteRoom("muted").notify = "nothing";

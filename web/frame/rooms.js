@@ -19,7 +19,7 @@ export const isOutOfReach = (store, name) => isForeign(store, name) ||
   (store.auth === "required" && name !== "general" && store.roomsAfter === null && store.rooms.size > 0 && !store.rooms.has(name));
 export const isMuted = (room) => room.notify === "nothing";
 export const hasUnread = (room) => Boolean(room.unread || room.some);
-// A muted room has news only where the inbox has some: a mention by name, for those who have chosen that.
+// A muted room has news only where the inbox has some: an urgent message, or a mention by name if that was chosen.
 export const hasNews = (store, name) => (isMuted(roomOf(store, name)) ? store.inboxRooms.has(name) : hasUnread(roomOf(store, name)));
 export const isBold = (store, name) => store.threadNews.has(name) || hasNews(store, name);
 export const roomIconName = (room) =>

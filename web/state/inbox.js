@@ -131,7 +131,7 @@ export class Inbox {
     const [store, chat] = [this.#store, this.#chat];
     chat.on("message", (room, message) => {
       const item = { room, message, isFollowed: Boolean(this.#threads.follows(message.Thread)) };
-      if (!this.#belongs(item)) return;
+      if (!this.#belongs(item)) return this.#askIfUrgent(item);
       this.#items.set(message.ID, item);
       this.#update(true);
     });
@@ -139,8 +139,9 @@ export class Inbox {
       const item = this.#items.get(message.ID);
       if (item) Object.assign(item, { message, reason: "" });
       if (item) this.#update();
+      if (message.Urgent) this.#askIfUrgent({ room, message, isFollowed: false });
       // Whether an old reply was read, only the cluster knows.
-      else if (this.#belongs({ room, message, isFollowed: false })) this.#want(SPREAD_MS);
+      else if (!item && this.#belongs({ room, message, isFollowed: false })) this.#want(SPREAD_MS);
     });
     chat.on("deleted", (room, id) => {
       this.#deleted?.add(id);
@@ -186,11 +187,16 @@ export class Inbox {
     return rooms.size > 0 && roomsAfter === null && [...rooms.values()].every(({ lastID }) => lastID < account?.ID);
   }
 
+  /** An urgent message passes a mute, unless the user refuses its writer. Only the cluster knows that. @param {Item} item */
+  #askIfUrgent(item) {
+    if (item.message.Urgent && this.#isAddressed(item)) this.#want();
+  }
+
   /** @param {Item} item */
   #belongs(item) {
     const [{ account }, { room, message, isFollowed }] = [this.#store, item];
     if (!account || message.ID < account.ID || (message.User === account.User && !isNoteToSelf(this.#store, room, message))) return false;
-    if (isSilenced(this.#store, room, message, item.passedMute)) return false;
+    if (!(message.Urgent && item.reason) && isSilenced(this.#store, room, message, item.passedMute)) return false;
     const isMeant = isFollowed || (!message.ThreadOnly && this.#isAddressed(item));
     return isMeant && !this.#threads.isRead(room, message);
   }

@@ -41,6 +41,8 @@ def reason_for(
     """Why a message is meant for the account; None if it is not."""
     if message_id < account.id or (fields["User"] == account.name and not is_note_to_self(state, key, fields)):
         return None
+    if "Urgent" in fields and state.urgent.is_for(state, account.id, message_id):  # Also in a muted room.
+        return Reason.DIRECT if key in state.directs.people else Reason.MENTION
     record = state.my_rooms.record(account.id, key)
     notify = notify_in(state, account.id, key, record)
     if not _may_hear(state, account, key, notify):
@@ -103,7 +105,7 @@ def has_joined(state: ChatState, account: int, key: bytes) -> bool:
 
 
 def may_hear(state: ChatState, account: Account, key: bytes) -> bool:
-    """Whether anything of this room can be meant for the account."""
+    """Whether anything of this room, except an urgent message, can be meant for the account."""
     return _may_hear(state, account, key, notify_in(state, account.id, key, state.my_rooms.record(account.id, key)))
 
 

@@ -137,17 +137,24 @@ class UrgentMessage(Struct, array_like=True):
     def addressee(self, account: int) -> Addressee | None:
         return next((each for each in self.people if each.account == account), None)
 
-    def is_seen_by(self, state: ChatState, person: Addressee) -> bool:
+    def is_read_by(self, state: ChatState, account: int) -> bool:
         fields = ({"Thread": self.thread} if self.thread else {}) | ({"ThreadOnly": 1} if self.is_thread_only else {})
-        return person.has_seen or rule.is_read(state, person.account, self.key, self.id, fields)
+        return rule.is_read(state, account, self.key, self.id, fields)
+
+    def is_seen_by(self, state: ChatState, person: Addressee) -> bool:
+        return person.has_seen or self.is_read_by(state, person.account)
+
+    def reaches(self, state: ChatState, account: int) -> bool:
+        """Whether one of its people may read it now, and does not refuse it."""
+        if state.accounts.by_id[account].disabled or not state.may_read(account, self.key):
+            return False
+        return not refuses(state, account, is_program=self.is_program)
 
     def waits_for(self, state: ChatState, account: int, time_ms: float) -> bool:
         """Whether it should ring the account, leaving aside how often that was rung."""
         if not self.may_ring or time_ms >= self.ends_ms or (person := self.addressee(account)) is None:
             return False
-        if state.accounts.by_id[account].disabled or not state.may_read(account, self.key):
-            return False
-        return not refuses(state, account, is_program=self.is_program) and not self.is_seen_by(state, person)
+        return self.reaches(state, account) and not self.is_seen_by(state, person)
 
 
 class Rung(Struct, array_like=True):
@@ -194,6 +201,12 @@ class UrgentMessages(Part):
     def recent(self, time_ms: float) -> list[UrgentMessage]:
         """Return the messages whose half hour has not ended, the newest first."""
         return list(takewhile(lambda each: time_ms < each.ends_ms, reversed(self.by_id.values())))
+
+    def is_for(self, state: ChatState, account: int, message_id: int) -> bool:
+        """Whether the message is urgent for the account, which may still read it and does not refuse it."""
+        if (message := self.by_id.get(message_id)) is None or message.addressee(account) is None:
+            return False
+        return message.reaches(state, account)
 
     def is_within_limit(self, account: int, writer: int, time_ms: float, *, is_quiet: bool) -> bool:
         """Whether the account may be rung for this writer, or for `PROGRAMS`, as far as its spells go."""

@@ -268,3 +268,43 @@ def test_urgent_posts_and_their_settings_wait_for_the_upgrade(tmp_path: Path) ->
             ("POST", f"/rooms/{NAME}/hooks", {"UrgentFor": "oncall"}),
         ]
         assert {office.ask(*each[:2], office.zoe, each[2]).json()["code"] for each in asked} == {"upgrade_pending"}
+
+
+def inbox(night: Night, query: str = "unread=true") -> list[int]:
+    return [item["Post"]["ID"] for item in night.ask("GET", f"/me/inbox?{query}", night.yan).json()]
+
+
+def test_urgent_message_in_a_muted_room_is_in_the_inbox_unless_it_is_refused(night: Night) -> None:
+    night.write(night.zoe, "@yan this can wait")
+    night.set("a", Notify="nothing")
+    night.urgent(night.zoe, "@all and @bob")
+    message = night.urgent(night.zoe)
+    assert inbox(night) == inbox(night, "") == inbox(night, "unread=true&personal=true") == [message]
+    night.settings(night.yan, UrgentFrom="nobody")
+    assert inbox(night) == []
+    night.settings(night.yan, UrgentFrom="people")
+    night.set("a", ReadID=message)
+    assert (inbox(night), inbox(night, "")) == ([], [message])
+
+
+def test_urgent_reply_in_a_muted_direct_room_is_in_the_inbox_until_its_thread_is_read(night: Night) -> None:
+    room = night.ask("POST", "/direct", night.zoe, {"Users": ["yan", "bob"]}).json()["Name"]
+    root = night.write(night.zoe, "hello", room)
+    night.set(room, Notify="nothing")
+    reply = night.urgent(night.zoe, "wake up", room, ReplyTo=root, ThreadOnly=True)
+    assert inbox(night) == [reply]
+    night.ask("PUT", f"/me/threads/{room}/{root}", night.yan, {"ReadID": reply}).raise_for_status()
+    assert inbox(night) == []
+
+
+def test_later_direct_message_does_not_hide_an_urgent_one_among_the_personal_items(night: Night) -> None:
+    room = night.ask("POST", "/direct", night.zoe, {"Users": ["yan"]}).json()["Name"]
+    message, _, last = night.urgent(night.zoe, "wake up", room), *(night.write(night.zoe, "hello?", room) for _ in "ab")
+    assert inbox(night, "unread=true&personal=true&collapse=true") == [last, message]
+
+
+@pytest.mark.parametrize("is_reply", [False, True])
+def test_post_of_the_sleepers_script_is_no_sign_that_they_have_seen_it(night: Night, is_reply: bool) -> None:
+    message = night.urgent(night.zoe)
+    night.write(night.session("yan", SessionKind.API), "backup done", **({"ReplyTo": message} if is_reply else {}))
+    assert (night.ring_after(), night.states(message)) == (message, {"yan": "ringing"})

@@ -138,8 +138,8 @@ class Inbox:
         return is_own and self._services.visibility.sees(self._session, key)
 
     def is_first_personal(self, item: Item) -> bool:
-        """A filter for `page` that takes personal items, but only the newest of each direct room and of its threads."""
-        if item.reason is not Reason.DIRECT:
+        """A filter for `page` that takes personal items. Of a direct room or thread: the newest and urgent ones."""
+        if item.reason is not Reason.DIRECT or "Urgent" in item.fields:
             return self.is_personal(item)
         conversation = item.key, item.thread if item.is_thread_only else 0
         is_first = conversation not in self._listed_directs
@@ -161,6 +161,7 @@ class Inbox:
                 candidates = Candidates(before, size, after)
                 self._offer_direct(candidates)
                 self._offer_replies(candidates)
+                self._offer_urgent(candidates)
                 await self._offer_mentions(candidates)
                 for number, key in candidates.newest_first():
                     if (item := self.item(key, number)) is not None and (takes is None or takes(item)):
@@ -205,6 +206,16 @@ class Inbox:
             before = min(candidates.before, room.last_id + 1)
             if floor < before and self.hears(key) and not rule.is_muted(state, self._account.id, key):
                 candidates.offer(key, reader.below(key, before, candidates.size + 1, floor))
+
+    def _offer_urgent(self, candidates: Candidates) -> None:
+        """The other sources skip muted rooms."""
+        state, account = self._state, self._account.id
+        for message in reversed(state.urgent.by_id.values()):
+            if message.id <= candidates.floor:
+                return
+            for person in message.people:
+                if person.account == account and not (self._only_unread and message.is_read_by(state, account)):
+                    candidates.offer(message.key, (message.id,))
 
     def _offer_replies(self, candidates: Candidates) -> None:
         state, account = self._state, self._account.id

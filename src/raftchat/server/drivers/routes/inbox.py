@@ -54,7 +54,8 @@ class DoneMark(Shape):
     errors=(400, 401, 503),
     description=(
         "Direct messages, mentions, keywords, and replies in threads that the account follows; not its own messages."
-        " A muted room adds nothing, except by `NameInMuted`. A page may end early, with a `Link` to the rest."
+        " A muted room adds nothing, except urgent messages and by `NameInMuted`."
+        " A page may end early, with a `Link` to the rest."
     ),
     parameters=lambda config: [
         api.flag(
@@ -64,7 +65,8 @@ class DoneMark(Shape):
             "collapse", "`true`: leave out a `reply` if the page has a newer item of its thread, equal in `ThreadOnly`."
         ),
         api.flag(
-            "personal", "`true`: only `Personal` ones. `collapse` then leaves out a direct room's older messages too."
+            "personal",
+            "`true`: only `Personal` ones. `collapse` then leaves out a direct room's older ones too, unless urgent.",
         ),
         api.flag("questions", "`true`: a thread's newest item on the page has the first message as `Question`."),
         api.limit(config.search_limit_default, config.search_limit_max),
