@@ -2,7 +2,7 @@
 
 // `post` and `send` copy all members of a message, so reading one does not show that it is known.
 const OF_A_MESSAGE = new Set(
-  "room text user key create replyTo threadOnly requireThread keepUnread keepUnreadAfter files layout linkPreview confirm waiting at".split(" "),
+  "room text user key create replyTo threadOnly requireThread keepUnread keepUnreadAfter files layout linkPreview urgent confirm waiting at".split(" "),
 );
 // By their spelling without case and separators: the options that restrict, and the only calls by hand that take them.
 const ONLY_OF = new Map([
