@@ -2237,6 +2237,7 @@ export type StreamStart = {
   Focus?: boolean;
   Claims?: boolean;
   BuiltInCalls?: boolean;
+  Urgent?: boolean;
   Behind?: boolean;
 };
 

@@ -49,3 +49,20 @@ def test_open_page_rings_through_a_pause_until_the_message_is_opened(page, node)
     expect(row(page, id).locator(".urgent-mark")).to_have_text("Urgent")
     expect(banner).to_be_empty()
     wait_for("the read mark", lambda: bob("GET", f"/rooms/ops/messages/{id}/urgent").json()[0]["State"] == "seen")
+
+
+def test_page_counts_as_a_device_only_once_it_may_make_a_sound(page, node):
+    Colleague(node, "Bob").say("hello")
+    # To the browser, each of the test's looks into the page is a use.
+    page.add_init_script("""{
+      const userActivation = { hasBeenActive: false };
+      Object.defineProperty(navigator, "userActivation", { value: userActivation });
+      addEventListener("pointerdown", () => (userActivation.hasBeenActive = true), true);
+    }""")
+    as_ada(page, node).mouse.move(600, 300)
+    bob = device(node, "Bob")
+    expect(page.locator("#urgent-ring")).to_be_attached()
+    wait_for("Ada is online", lambda: "Ada" in bob("GET", "/me/presence").text)
+    assert bob("GET", "/users/Ada/availability").json()["NotRung"] == "no_device"
+    page.click("#message")
+    wait_for("the page counts", lambda: "NotRung" not in bob("GET", "/users/Ada/availability").json())

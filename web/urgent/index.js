@@ -14,6 +14,8 @@ export function mountUrgent(app) {
   let views;
   const load = loader(async () => (views = (await import("./views.js")).mountViews(app)));
   preload(app, load);
+  // With notifications, a page that nobody has used can ring too, and must say so.
+  chat.on("hello", () => app.notifier.state() === "on" && load());
   /** Returns a view with one of the elements that the loaded code defines. @param {unknown} view */
   const loaded = (view) => (load(), view);
 

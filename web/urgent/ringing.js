@@ -48,6 +48,24 @@ export function mountRinging(app) {
   };
 }
 
+/**
+ * Tells the node whether a ring can be heard here. A browser allows no sound before the first click or key.
+ * @param {import("../app.js").App} app
+ */
+export function reportAudible(app) {
+  let told = false;
+  const tell = () => {
+    const On = Boolean(navigator.userActivation?.hasBeenActive) || app.notifier.state() === "on";
+    if (On !== told && app.chat.sendFrame("Urgent", { Audible: { On } })) told = On;
+  };
+  app.chat.on("hello", () => {
+    told = false;
+    tell();
+  });
+  for (const use of ["click", "keyup"]) addEventListener(use, tell, true);
+  tell();
+}
+
 /** @param {import("../slot-items.js").Notification} notification */
 function notify({ title, body, tag, fragment }) {
   try {

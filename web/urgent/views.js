@@ -3,13 +3,14 @@
 import { defineAddressees } from "./addressees.js";
 import { Availabilities, definePausedNote } from "./availability.js";
 import { composerNote } from "./composer-note.js";
-import { mountRinging } from "./ringing.js";
+import { mountRinging, reportAudible } from "./ringing.js";
 
 /** @param {import("../app.js").App} app */
 export function mountViews(app) {
   const known = new Availabilities(app);
   defineAddressees(app);
   definePausedNote(known);
+  reportAudible(app);
   app.store.changed("composer");
   return { ring: mountRinging(app), composerNote: composerNote.bind(null, app.store, known) };
 }

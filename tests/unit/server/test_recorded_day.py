@@ -214,6 +214,7 @@ def live(day: Day) -> None:
     day.ask("ada", "PATCH /team/bots/robot", Commands=["/go"])
     day.ask("ada", "POST /rooms/lab/commands", Command="/go", Text=TEXT)
     day.open("on-call", "bob", "room=lab&urgent=true")
+    day.send("on-call", Audible={"On": True})
     with patch.object(Ringing, "look"):  # The leader would order the ring in its own time.
         day.ask("ada", "POST /rooms/lab", Message="@bob wake up", Urgent=True)
         day.commit(Ring([(bob, True)]).command())

@@ -1655,7 +1655,7 @@ class UrgentAddressee:
     state: str = ""
     """`seen`: has read it; `ringing`: is being rung; `unseen`: has not read it, and is rung no longer; `refuses`:
     refuses urgent messages from this writer; `limit`: was rung too often; `no_device`: has neither a device that
-    gets pushes nor an open page.
+    gets pushes nor an open page that can make a sound.
     """
 
     @classmethod

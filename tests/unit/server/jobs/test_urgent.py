@@ -17,6 +17,7 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.chat.urgent.limits import PEOPLE_MAX, PER_HOUR_MAX, REACH_MAX
 from raftchat.chat.urgent.messages import Ring
 from raftchat.client import SyncClient
+from raftchat.server.core.feeds import urgent as urgent_feed
 from tests.support.server import changes
 from tests.support.server.mcp import request
 from tests.support.server.nights import Night, night
@@ -91,14 +92,20 @@ def test_reading_ends_the_rings_even_if_it_is_marked_as_unread_again(night: Nigh
     assert (night.ring_after(5), night.states(message)) == (None, {"yan": "seen"})
 
 
-def test_open_page_gets_each_ring_and_counts_as_a_device(night: Night) -> None:
+def test_open_page_gets_each_ring_and_counts_as_a_device_while_it_can_make_a_sound(night: Night, monkeypatch) -> None:
+    monkeypatch.setattr(urgent_feed, "EXPIRY_S", 2)
+    monkeypatch.setattr(urgent_feed, "REPEAT_S", 0)
     with night.socket(night.bob, "?urgent=true&presence=true") as stream:
         night.wait_subscribed(1)
         message = night.urgent(night.zoe, "@bob wake up")
         night.ring_after(user="bob")
         ring = next(frame["UrgentRing"] for frame in map(json.loads, stream) if "UrgentRing" in frame)
         assert (ring["RoomName"], ring["Post"]["ID"], ring["Post"]["Urgent"]) == ("a", message, True)
-        wait_for("bob is online", lambda: night.states(message) == {"bob": "ringing"})
+        wait_for("bob is online", lambda: "bob" in night.ask("GET", "/me/presence", night.zoe).text)
+        assert night.states(message) == {"bob": "no_device"}
+        stream.send('{"Audible":{"On":true}}')
+        wait_for("the page counts", lambda: night.states(message) == {"bob": "ringing"})
+    wait_for("the closed page no longer counts", lambda: night.states(message) == {"bob": "no_device"})
 
 
 def test_direct_message_rings_without_a_mention(night: Night) -> None:

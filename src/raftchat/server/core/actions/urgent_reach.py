@@ -10,7 +10,7 @@ from raftchat.chat.messages.message import Members
 from raftchat.chat.urgent.limits import PROGRAMS
 from raftchat.chat.urgent.messages import Addressee, UrgentMessage, refuses
 from raftchat.server.core.actions.urgent import origin_of
-from raftchat.server.core.feeds.presence import PresenceFeed
+from raftchat.server.core.feeds.urgent import UrgentFeed
 from raftchat.server.core.services.services import Services
 
 Obstacle = Literal["refuses", "limit", "no_device"]
@@ -21,7 +21,7 @@ MEANINGS: dict[Reach, str] = {
     "unseen": "has not read it, and is rung no longer",
     "refuses": "refuses urgent messages from this writer",
     "limit": "was rung too often",
-    "no_device": "has neither a device that gets pushes nor an open page",
+    "no_device": "has neither a device that gets pushes nor an open page that can make a sound",
 }
 
 
@@ -36,7 +36,7 @@ def obstacle(services: Services, account: int, writer: int, *, is_program: bool)
     devices = state.push.of.get(account, ()) if state.push.is_on else ()
     # A device whose last push failed may well miss this one too.
     has_device = any(state.push.is_live(state, each, now_ms) and not each.error for each in devices)
-    return None if has_device or account in PresenceFeed.of(services).online else "no_device"
+    return None if has_device or UrgentFeed.of(services).is_audible(account) else "no_device"
 
 
 def reach_of(services: Services, message: UrgentMessage, person: Addressee) -> Reach:

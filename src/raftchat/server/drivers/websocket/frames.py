@@ -66,14 +66,15 @@ class StreamStart(Shape):
     focus: bool | UnsetType = UNSET
     claims: bool | UnsetType = UNSET
     built_in_calls: bool | UnsetType = UNSET
+    urgent: bool | UnsetType = UNSET
     behind: bool | UnsetType = UNSET
 
 
 class HelloFrame(Frame):
     meaning = (
-        "The first frame, if `since`, `epoch`, `heartbeat`, `compact`, `focus`, `claims` or `built_in_calls` was given."
-        " It confirms the"
-        ' last four, as in `"Compact":true`. Only with `heartbeat` it has `Heartbeat`, the seconds, and `Ready`:'
+        "The first frame, if `since`, `epoch`, `heartbeat`, `compact`, `focus`, `claims`, `built_in_calls` or `urgent`"
+        " was given. It confirms the"
+        ' last five, as in `"Compact":true`. Only with `heartbeat` it has `Heartbeat`, the seconds, and `Ready`:'
         " whether the node has a leader and follows it. It then also has `Behind` if the log has grown after `Since`:"
         " read again whatever is not repeated after `since`, such as memberships."
     )

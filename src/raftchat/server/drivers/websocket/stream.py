@@ -39,6 +39,7 @@ from raftchat.server.core.feeds.feed import Feed, Subscription, declared_feeds
 from raftchat.server.core.feeds.focus import ROOMS_MAX, FocusFeed, shown_keys
 from raftchat.server.core.feeds.frame import Frame, refuse_unknown_fields
 from raftchat.server.core.feeds.me import MeFeed
+from raftchat.server.core.feeds.urgent import UrgentFeed
 from raftchat.server.core.http.problems import Problem, no_leader, refused_name
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.services.fanout.hub import Detail, Rooms
@@ -260,7 +261,8 @@ class Stream:
         """Send `Hello` and `Reset` as needed, then subscribe the socket or start the task that sends history."""
         services = self._services
         replica = services.replica
-        flags = [feed.flag for feed in (FocusFeed, ClaimFeed, BuiltInCallsFeed) if feed.of(services) in options.feeds]
+        confirmed = FocusFeed, ClaimFeed, BuiltInCallsFeed, UrgentFeed
+        flags = [feed.flag for feed in confirmed if feed.of(services) in options.feeds]
         hello = StreamStart(replica.epoch, since, compact=options.compact or UNSET)
         for flag in flags:
             setattr(hello, flag, True)
