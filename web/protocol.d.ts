@@ -1437,6 +1437,7 @@ export type Message = {
   KeepUnread?: boolean;
   Mentions?: string[];
   Urgent?: boolean;
+  NotUrgent?: string;
   Hook?: {
     ID: number;
     Icon?: string;

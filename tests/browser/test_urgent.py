@@ -1,9 +1,12 @@
 """Paused notifications and urgent messages in the web client."""
 
+import httpx2
 from playwright.sync_api import expect
 
+from tests.browser.dialogs import settings
 from tests.browser.looks import looks_right
 from tests.browser.messages import Colleague, as_ada, row
+from tests.support.browser.page import visit_as
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
 
@@ -18,6 +21,7 @@ def test_writer_learns_of_a_pause_sends_as_urgent_and_sees_who_has_read_it(page,
     device(node, "Eve")("PUT", "/me/settings", UrgentFrom="nobody")
     row(as_ada(page, node), hello).locator(".byline strong").click()
     expect(page.locator(".person-card")).to_contain_text("Notifications are paused")
+    looks_right(page)
     page.keyboard.press("Escape")
     note = page.locator("#urgent-note")
     page.fill("#message", "@Bob and @Eve the site is down")
@@ -35,23 +39,27 @@ def test_writer_learns_of_a_pause_sends_as_urgent_and_sees_who_has_read_it(page,
     looks_right(page)
 
 
-def test_open_page_rings_through_a_pause_until_the_message_is_opened(page, node):
+def test_open_page_rings_through_a_pause_and_a_mute_until_the_message_is_opened(page, node):
     Colleague(node, "Bob").say("hello")
     bob = device(node, "Bob")
     as_ada(page, node)
     device(node, "Ada")("PUT", "/me/settings", **ASLEEP)
     bob("PUT", "/rooms/ops", Create=True)
+    device(node, "Ada")("PUT", "/me/rooms/ops", Notify="nothing")
     id = bob("POST", "/rooms/ops", Message="@Ada the <b>site</b> is down", Urgent=True).json()["ID"]
     banner = page.locator("#urgent-ring")
     expect(banner).to_have_text("Urgent: Bob in ops@Ada the <b>site</b> is down")
     looks_right(page)
+    page.click("#to-inbox")
+    expect(page.locator("#inbox-page")).to_contain_text("@Ada the <b>site</b> is down")
     banner.get_by_role("link").press("Enter")
     expect(row(page, id).locator(".urgent-mark")).to_have_text("Urgent")
     expect(banner).to_be_empty()
     wait_for("the read mark", lambda: bob("GET", f"/rooms/ops/messages/{id}/urgent").json()[0]["State"] == "seen")
 
 
-def test_page_counts_as_a_device_only_once_it_may_make_a_sound(page, node):
+def test_page_counts_as_a_device_only_once_it_may_make_a_sound(new_context, node):
+    page = new_context().pages[0]
     Colleague(node, "Bob").say("hello")
     # To the browser, each of the test's looks into the page is a use.
     page.add_init_script("""{
@@ -66,3 +74,25 @@ def test_page_counts_as_a_device_only_once_it_may_make_a_sound(page, node):
     assert bob("GET", "/users/Ada/availability").json()["NotRung"] == "no_device"
     page.click("#message")
     wait_for("the page counts", lambda: "NotRung" not in bob("GET", "/users/Ada/availability").json())
+
+
+def test_hook_gets_a_group_in_its_dialog_and_the_room_sees_why_an_alert_did_not_ring(new_context, node):
+    register(node, "Ada", Role="admin")
+    Colleague(node, "Bob").say("hello")
+    ada = device(node, "Ada")
+    ada("PUT", "/team/groups/oncall", Users=["Bob"])
+    url = ada("POST", "/rooms/general/hooks", Label="Alerts").json()["URL"]
+    settings(page := visit_as(new_context().pages[0], node, "Ada"))
+    page.get_by_role("button", name="Webhooks", exact=True).click()
+    page.get_by_role("button", name="Critical alerts of Alerts").click()
+    page.get_by_label("Group on call").select_option("oncall")
+    looks_right(page)
+    page.get_by_role("button", name="Save").click()
+    expect(page.locator("#hooks-dialog")).to_contain_text("Critical alerts are urgent for @oncall")
+    looks_right(page)
+    page.reload()
+    for _ in range(2):
+        httpx2.post(url, json={"text": "The backup failed", "Urgent": True}, timeout=15).raise_for_status()
+    marks = ["UrgentNo device to ring: Bob", "Nobody was rung: this alert has rung in the last four hours."]
+    expect(page.locator("#log .urgent-mark")).to_have_text(marks)
+    looks_right(page)

@@ -3,12 +3,14 @@
 import { defineAddressees } from "./addressees.js";
 import { Availabilities, definePausedNote } from "./availability.js";
 import { composerNote } from "./composer-note.js";
+import { defineNotUrgent } from "./not-urgent.js";
 import { mountRinging, reportAudible } from "./ringing.js";
 
 /** @param {import("../app.js").App} app */
 export function mountViews(app) {
   const known = new Availabilities(app);
   defineAddressees(app);
+  defineNotUrgent();
   definePausedNote(known);
   reportAudible(app);
   app.store.changed("composer");

@@ -161,7 +161,7 @@ class History:
         id = self._log.last_index + 1
         members["Guest"], members["Call"] = message.guest, message.call
         members["Bot"], members["ByAssistant"] = message.bot, message.by_assistant
-        members["Urgent"] = message.urgent
+        members["Urgent"], members["NotUrgent"] = message.urgent, message.not_urgent
         members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
         if poll := self._poll(key, message):
             members["Poll"] = poll.to_member()

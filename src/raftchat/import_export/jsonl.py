@@ -24,6 +24,7 @@ from raftchat.chat.rooms.record_rows import STORED_NOTIFY
 from raftchat.chat.schedule.commands import FAILURE_PATTERN
 from raftchat.chat.settings.declared import PersonSettings, RoomSettings, TeamSettings
 from raftchat.chat.team.settings import NOT_ON_DEVICES
+from raftchat.chat.urgent.alerts import NOT_URGENT
 from raftchat.chat.values import Digest
 from raftchat.import_export import bot_members
 from raftchat.import_export.archive import Archive
@@ -57,7 +58,7 @@ _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
-        *("Private", "LinkPreview", "Poll", "Confirm", "Urgent", "ByAssistant", "Bot", "BuiltInCall"),
+        *("Private", "LinkPreview", "Poll", "Confirm", "Urgent", "NotUrgent", "ByAssistant", "Bot", "BuiltInCall"),
         *bot_members.NAMES,
     )
 )
@@ -291,6 +292,7 @@ def _message(room: str, post: Fields, number: int) -> Message:
     message.files = [_file(one) for one in post.get("Files") or ()]
     message.poll, message.built_in_call = post.get("Poll"), post.get("BuiltInCall")
     message.confirm, message.urgent = post.get("Confirm") is True, post.get("Urgent") is True
+    message.not_urgent = why if (why := text(post.get("NotUrgent"))) in NOT_URGENT else ""
     message.link_preview = post.get("LinkPreview")
     message.of_bot = _picked(post, bot_members.NAMES)
     message.others = {name: value for name, value in post.items() if name not in _READ_HERE}

@@ -22,7 +22,8 @@ _FILE = (
 _MESSAGE = (
     "RoomName Room Private ID PostedAt EditedAt User Message ReplyTo Thread ThreadOnly Replies LastReplyID Pinned Guest"
     " Hook Mentions Reactions Files Namesakes Call Reminder FirstMessage LinkPreview Poll ByAssistant Bot BuiltInCall"
-    f" Task SavedBy FollowedBy UnfollowedBy KeepUnread Scheduled PreviewRequested Confirm Urgent Post {_OF_BOTS}"
+    f" Task SavedBy FollowedBy UnfollowedBy KeepUnread Scheduled PreviewRequested Confirm Urgent NotUrgent Post"
+    f" {_OF_BOTS}"
 )
 _ROOM = (
     "Room Kind Private Notes Note Topic Retention RetentionByOwner Creator ArchivedByCreator Members DeletedMembers "

@@ -222,6 +222,7 @@ class Message:
     by_assistant: bool = False
     urgent: bool = False
     """It keeps that mark, and rings nobody."""
+    not_urgent: str = ""
     call: str = ""
     built_in_call: Any = None
     """The member `BuiltInCall` as it is served. It is not checked yet."""

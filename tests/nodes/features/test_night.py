@@ -67,7 +67,8 @@ def test_critical_alert_rings_through_quiet_hours_and_a_failover_until_it_is_see
             # The group changes while the critical alert fires, and then that one flaps.
             later = [report(WARNING, is_resolved=True), report(CRITICAL, is_resolved=True), report(CRITICAL)]
             later.append(report(CRITICAL, is_resolved=True))
-            assert not any("Urgent" in post or "Mentions" in post for post in later)
+            assert not any("Urgent" in post for post in later)
+            assert [post.get("NotUrgent") for post in later] == ["repeated", None, "repeated", None]
 
         wait_for(
             "the log has the pushes", lambda: all(ask(n, "GET /me/devices")[0]["TriedAt"] for n in ("bob", "cleo"))

@@ -33,6 +33,7 @@ MEMBERS: dict[str, type] = {
     "Poll": dict,
     "Confirm": bool,
     "Urgent": bool,
+    "NotUrgent": str,
     "Layout": list,
     "Fallback": bool,
     "Source": str,
@@ -47,7 +48,7 @@ MEMBERS: dict[str, type] = {
 that it does not know, so a new one needs a feature level. Imported posts and amendments store `EditedAt`."""
 _FROM_STATE = (
     *("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "LinkPreview", "PreviewRequested"),
-    *("ByAssistant", "Bot", "Guest", "NewBots", "Urgent"),
+    *("ByAssistant", "Bot", "Guest", "NewBots", "Urgent", "NotUrgent"),
 )
 """These may resolve differently when a client repeats its request."""
 

@@ -23,7 +23,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
-from raftchat.chat.urgent.limits import HOUR_MS
+from raftchat.chat.urgent.limits import HOUR_MS, PEOPLE_MAX
 from raftchat.chat.values import Natural, Value
 
 if TYPE_CHECKING:
@@ -35,12 +35,19 @@ SILENT_MS = 4 * HOUR_MS
 ALERTS_MAX = 1_000
 """Of one request. Further ones count as known."""
 _KEPT_MAX = 20_000
+NOT_URGENT = {
+    "repeated": f"it has rung in the last {SILENT_MS // HOUR_MS} hours",
+    "no_group": "its group is gone, or has nobody who reads this room",
+    "large_group": f"its group has more than {PEOPLE_MAX} people",
+    "limit": "too many urgent messages were sent",
+}
+"""The values of a message's `NotUrgent`, and their meanings."""
 
 
 class AlertsRang(Value):
     kind = KIND_ALERTS_RANG
     alerts: Annotated[list[Natural], Meta(max_length=ALERTS_MAX)]
-    """For each alert, a hash of its labels and its hook's secret, which reveals neither."""
+    """For each alert, a hash of its labels, its people and its hook's secret, which reveals none of them."""
 
 
 def _looks_like_alerts(key_size: int, body: bytes) -> bool:

@@ -736,6 +736,11 @@ class Message(MessageMethods):
     """
     urgent: bool = False
     """It was sent as urgent. An edit keeps this, and rings nobody."""
+    not_urgent: str | None = None
+    """Why a hook's critical alert rings nobody. `repeated`: it has rung in the last 4 hours; `no_group`: its group
+    is gone, or has nobody who reads this room; `large_group`: its group has more than 10 people; `limit`: too
+    many urgent messages were sent.
+    """
     hook: Mapping[str, Any] | None = field(default=None, hash=False)
     """An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."""
     scheduled: int | None = None
@@ -800,6 +805,7 @@ class Message(MessageMethods):
             get("KeepUnread", False),
             () if get("Mentions") is None else tuple(value["Mentions"]),
             get("Urgent", False),
+            get("NotUrgent"),
             get("Hook"),
             get("Scheduled"),
             get("Reminder"),
@@ -848,6 +854,8 @@ class Message(MessageMethods):
             value["Mentions"] = list(self.mentions)
         if self.urgent:
             value["Urgent"] = self.urgent
+        if self.not_urgent:
+            value["NotUrgent"] = self.not_urgent
         if self.hook:
             value["Hook"] = self.hook
         if self.scheduled:

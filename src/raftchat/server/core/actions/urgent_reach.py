@@ -47,7 +47,9 @@ def reach_of(services: Services, message: UrgentMessage, person: Addressee) -> R
     found = obstacle(services, person.account, message.writer, is_program=message.is_program)
     if services.replica.log_time_ms < message.ends_ms:
         return found or "ringing"
-    return "unseen" if found is None or (found == "limit" and person.rings) else found
+    if found in (None, "limit"):  # The limit may have begun or ended since.
+        return "unseen" if person.rings else "limit"
+    return found
 
 
 def not_rung(services: Services, session: Session | None, room: bytes, members: Members) -> dict[str, Obstacle]:

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from raftchat.chat.conversation.mentions import fitting
 from raftchat.chat.hooks.registry import Hook
-from raftchat.chat.urgent.alerts import ALERTS_MAX, AlertsRang
+from raftchat.chat.urgent.alerts import ALERTS_MAX, NOT_URGENT, AlertsRang
 from raftchat.chat.urgent.limits import PEOPLE_MAX
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.message_fields import mention_members
@@ -21,14 +21,9 @@ from raftchat.server.core.actions.urgent_reach import not_rung
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.hooks.formats.alertmanager import critical_alerts
-from raftchat.slack_text.markdown import shortened
 from raftchat.slack_text.mrkdwn import Part
 
-_WHY_SILENT = {
-    "urgent_for_nobody": "its group is gone, or has nobody who reads this room",
-    "urgent_for_too_many": f"its group has more than {PEOPLE_MAX} people",
-}
-_OVER_LIMIT = "too many urgent messages were sent"
+_WHY_REFUSED = {"urgent_for_nobody": "no_group", "urgent_for_too_many": "large_group"}
 
 
 class Escalation(NamedTuple):
@@ -40,27 +35,34 @@ class Escalation(NamedTuple):
 
 
 def escalated(services: Services, hook: Hook, payload: Part, draft: Draft) -> Escalation:
-    """Return the draft of a hook's post, made urgent if the payload has a critical alert that has not rung lately."""
+    """Return the draft of a hook's post, made urgent if the payload has a critical alert that has not rung lately.
+
+    A critical alert that cannot be urgent says why in `NotUrgent`, and mentions the group like a usual message.
+    """
     if not hook.urgent_for:
         return Escalation(draft, ", not urgent: the hook has no group" if payload.get("Urgent") is True else "")
-    if not (alerts := _hashes(hook, payload, draft.text)):
+    # A script says `"Urgent": true`, and its alert is known by its text.
+    if not (alerts := [draft.text] if payload.get("Urgent") is True else critical_alerts(payload)[:ALERTS_MAX]):
         return Escalation(draft)
     state = services.replica.state
-    if not (new := state.rung_alerts.new_among(alerts, services.replica.log_time_ms)):
-        return Escalation(draft, ", which has rung before")
     group = state.groups.named(hook.urgent_for)
-    people = (state.accounts.by_id[id] for id in (group.accounts if group else ()))
+    people = (state.accounts.by_id[id] for id in sorted(group.accounts if group else ()))
     names = [each.name for each in people if not each.disabled and state.may_read(each.id, hook.key)]
     mentioned = mention_members(services, None, hook.key, draft).get("Mentions", ())
-    members = {**draft.members, "Mentions": fitting([*names, *mentioned]), "Urgent": True}
-    if (problem := urgent_refusal(services, None, hook.key, members)) is not None:
-        why = _WHY_SILENT.get(problem.code, _OVER_LIMIT)
-        text = shortened(f"⚠️ This alert is not urgent: {why}.\n\n{draft.text}", services.config.message_size_max_bytes)
-        return Escalation(replace(draft, text=text), f", not urgent: {why}")
-    remark = (
-        ", urgent, but it rings not all of its group" if not_rung(services, None, hook.key, members) else ", urgent"
-    )
-    return Escalation(replace(draft, members=members), remark, tuple(new))
+    members = {**draft.members, "Mentions": fitting([*names, *mentioned])}
+    urgent = members | {"Urgent": True}
+    # With the names, so that it rings whoever has taken over the duty since.
+    hashes = (xxhash.xxh3_64_intdigest(orjson.dumps([hook.secret, names[:PEOPLE_MAX], each])) >> 1 for each in alerts)
+    new = state.rung_alerts.new_among(hashes, services.replica.log_time_ms)
+    problem = urgent_refusal(services, None, hook.key, urgent) if new else None
+    if problem or not new:
+        why = _WHY_REFUSED.get(problem.code, "limit") if problem else "repeated"
+        return Escalation(replace(draft, members=members | {"NotUrgent": why}), f", not urgent: {NOT_URGENT[why]}")
+    missed = not_rung(services, None, hook.key, urgent)
+    remark = ", urgent, but it rings not all of its group" if missed else ", urgent"
+    # An alert that only the limit keeps silent must ring when it is sent again after that has ended.
+    is_held_back = len(missed) == len(names) and "limit" in missed.values()
+    return Escalation(replace(draft, members=urgent), remark, () if is_held_back else tuple(new))
 
 
 async def remember(services: Services, escalation: Escalation) -> None:
@@ -68,10 +70,3 @@ async def remember(services: Services, escalation: Escalation) -> None:
     if escalation.alerts:
         with suppress(Problem):
             await commit_change(services, AlertsRang([*escalation.alerts]).command())
-
-
-def _hashes(hook: Hook, payload: Part, text: str) -> list[int]:
-    """Return a hash for each critical alert. A script says `"Urgent": true`, and its alert is known by its text."""
-    alerts = [text] if payload.get("Urgent") is True else critical_alerts(payload)[:ALERTS_MAX]
-    keys = (orjson.dumps([hook.secret, hook.urgent_for, each]) for each in alerts)
-    return [xxhash.xxh3_64_intdigest(key) >> 1 for key in keys]

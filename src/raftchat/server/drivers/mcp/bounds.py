@@ -45,6 +45,7 @@ _UNCHANGED = {
     "Pinned": FLAG,
     "Task": TASK,
     "Urgent": FLAG,
+    "NotUrgent": described(TEXT, "Why a critical alert has woken nobody."),
     "Confirm": described(FLAG, "It asks people to confirm it with the reaction ✅. You cannot do that for them."),
     "Guest": described(FLAG, "It was posted without a login, so User proves nothing."),
     "Bot": described(FLAG, "A bot posted it."),

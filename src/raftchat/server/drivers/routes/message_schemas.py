@@ -9,6 +9,7 @@ from __future__ import annotations
 from raftchat.chat.bots.answers import ENDED, INTERRUPTED, OPEN
 from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.chat.conversation.mentions import MENTIONS_MAX, MENTIONS_MAX_BYTES
+from raftchat.chat.urgent.alerts import NOT_URGENT
 from raftchat.chat.urgent.limits import MINUTE_MS, PEOPLE_MAX, REPEAT_MS, RINGING_MS
 from raftchat.server.core.files.shapes import GIVEN_FILES
 from raftchat.server.core.http import api
@@ -81,6 +82,12 @@ def _context_schemas() -> dict[str, Json]:
         "KeepUnread": {"type": "boolean", "description": "This reply did not mark its thread as read for its author."},
         "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
         "Urgent": {"type": "boolean", "description": "It was sent as urgent. An edit keeps this, and rings nobody."},
+        "NotUrgent": {
+            "type": "string",
+            "description": "Why a hook's critical alert rings nobody. "
+            + "; ".join(f"`{name}`: {meaning}" for name, meaning in NOT_URGENT.items())
+            + ".",
+        },
         "Hook": _hook_schema()
         | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
         "Scheduled": api.ID | {"description": "The cluster posted it for this item of `/me/scheduled`."},

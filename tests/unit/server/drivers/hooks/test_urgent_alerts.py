@@ -45,7 +45,8 @@ def test_alert_that_flaps_or_is_repeated_rings_once_in_four_hours(night: Night) 
     hook = new_hook(night)
     assert "Urgent" in send(night, hook, alert("Site"))
     night.ring_after(239)
-    assert send(night, hook, alert("Site"), alert("Disk", "warning")).keys().isdisjoint(("Urgent", "Mentions"))
+    again = send(night, hook, alert("Site"), alert("Disk", "warning"))
+    assert (again.get("Urgent"), again["NotUrgent"], again["Mentions"]) == (None, "repeated", ["yan"])
     assert "Urgent" in send(night, hook, alert("Site"), alert("Database"))
     night.ring_after(1)
     assert "Urgent" in send(night, hook, alert("Site"))
@@ -68,9 +69,26 @@ def test_alert_that_cannot_ring_is_posted_and_says_why(night: Night) -> None:
     assert new_hook(night)["code"] == "urgent_for_too_many"
     night.commit(set_group("oncall", None).command())
     gone = send(night, hook, alert("Site"))
-    assert crowded["Message"].startswith("⚠️ This alert is not urgent: its group has more than 10 people.")
-    assert gone["Message"].startswith("⚠️ This alert is not urgent: its group is gone")
-    assert (night.ring_after(), "Mentions" in crowded) == (None, False)
+    assert (crowded["NotUrgent"], gone["NotUrgent"], night.ring_after()) == ("large_group", "no_group", None)
+
+
+def test_alert_that_has_rung_rings_whoever_takes_over_the_duty(night: Night) -> None:
+    hook = new_hook(night)
+    send(night, hook, alert("Site"))
+    night.group("oncall", "bob")
+    assert send(night, hook, alert("Site"))["ID"] == night.ring_after(user="bob")
+
+
+def test_room_sees_that_a_fourth_alert_rings_nobody_and_it_rings_once_the_limit_ends(night: Night) -> None:
+    hook = new_hook(night)
+    for name in ("Site", "Disk", "Mail"):
+        assert send(night, hook, alert(name))["ID"] == night.ring_after()
+        night.ring_after(3.5 * 60)
+    fourth = send(night, hook, alert("Database"))["ID"]
+    assert (night.ring_after(), night.states(fourth, night.bob)) == (None, {"yan": "limit"})
+    night.ring_after(2 * 60)
+    assert send(night, hook, alert("Database"))["ID"] == night.ring_after()
+    assert night.states(fourth, night.bob) == {"yan": "limit"}, "it never rang"
 
 
 def test_hooks_count_for_their_creator_unless_that_is_an_administrator(night: Night) -> None:
