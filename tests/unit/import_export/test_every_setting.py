@@ -125,6 +125,7 @@ SETTINGS = {
     "React.emoji,on,replaces": both(Brought("messages/0/Reactions")),
     "Pin.on": both(Brought("messages/0/Pinned")),
     "SetTask.state,assignee,author,replaces ImportTask.state,assignee,author,maker RemoveTask": both(LACKS),
+    "SetNote.text,replaces,changed_ms": both(LACKS),  # Slack's canvases are no notes: `test_canvases.py`.
     "Save.on": (LACKS, Brought("messages/0/SavedBy", ["zoe"])),
     "BeginThread.accounts MarkThread.following": both(Brought("messages/0/FollowedBy")),
     # The team
