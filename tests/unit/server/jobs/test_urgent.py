@@ -154,6 +154,11 @@ def test_guests_and_external_people_ring_nobody_and_learn_little(night: Night) -
     assert night.ask("GET", "/users/zoe/availability", eve).json() == {"Paused": False}
     assert night.ask("GET", "/users/bob/availability", eve).status_code == 404
     assert night.urgent(night.zoe, "@eve wake up", NAME) == night.ring_after(user="eve")
+    night.group("oncall", "yan")
+    url = night.ask("POST", f"/rooms/{NAME}/hooks", night.zoe, {"UrgentFor": "oncall"}).json()["URL"]
+    night.ask("POST", url, body={"text": "The site is down", "Urgent": True}).raise_for_status()
+    path = f"/rooms/{NAME}/messages/{max(night.state.urgent.by_id)}/urgent"
+    assert [night.ask("GET", path, token).status_code for token in (night.yan, eve)] == [200, 403]
 
 
 def test_availability_tells_a_pause_without_its_end(night: Night) -> None:
@@ -315,3 +320,11 @@ def test_post_of_the_sleepers_script_is_no_sign_that_they_have_seen_it(night: Ni
     message = night.urgent(night.zoe)
     night.write(night.session("yan", SessionKind.API), "backup done", **({"ReplyTo": message} if is_reply else {}))
     assert (night.ring_after(), night.states(message)) == (message, {"yan": "ringing"})
+
+
+def test_new_message_rings_a_minute_after_one_that_was_seen(night: Night) -> None:
+    first = night.urgent(night.zoe)
+    night.ring_after()
+    night.set("a", ReadID=first)
+    second = night.urgent(night.zoe)
+    assert [night.ring_after(minutes) for minutes in (0, 1)] == [None, second]
