@@ -13,6 +13,7 @@ from typing import BinaryIO
 from raftchat.mail_text import header
 from raftchat.mail_text.decoding import POLICY, field
 from raftchat.mail_text.markdown import line_as_markdown, words_as_markdown
+from raftchat.mail_text.own_mails import has_own_mail, words_above_quote
 from raftchat.mail_text.parts import Contents, File
 from raftchat.mail_text.quotes import split_history
 from raftchat.mail_text.result import ORIGINAL_NAME, SHORTENED, FileHead, Order, ReadMail
@@ -27,6 +28,11 @@ _LINE_MAX = 2000
 _HISTORY_MAX_BYTES = 8 * 1024
 _SUBJECT_MAX, _NAME_MAX, _NAMES_MAX = 300, 100, 5
 _UNREADABLE = f"(This mail is too large, too complex or malformed, so it is not shown whole. See {ORIGINAL_NAME}.)"
+_OWN_SUBJECT = "About a mail from this chat"
+_WITHHELD = (
+    "(This mail may quote a secret link or private messages. So its subject, its text from the first quote or link on,"
+    " its files and its original are left out.)"
+)
 
 
 def read_mail(source: BinaryIO, order: Order) -> tuple[ReadMail, list[bytes]]:
@@ -39,21 +45,25 @@ def read_mail(source: BinaryIO, order: Order) -> tuple[ReadMail, list[bytes]]:
     own: list[str] = []
     history: list[str] = []
     files: list[File] = []
-    notes = [_UNREADABLE]
+    is_withheld = has_own_mail(source)
+    notes = [_WITHHELD if is_withheld else _UNREADABLE]
     if order.extent != "header":
         mail = _parsed(source, is_whole=order.extent == "whole")
         contents = Contents(mail, mail)
-        own = _lines_of(contents.text)
-        own, history = split_history(own) if header.is_answer(head) else (own, [])
-        own += _lines_of("\n\n".join(contents.forwarded), after=own)
-        if order.extent == "whole":
+        if is_withheld:
+            own = words_above_quote(head, _lines_of("".join(contents.texts[:1])))
+        else:
+            own = _lines_of(contents.text)
+            own, history = split_history(own) if header.is_answer(head) else (own, [])
+            own += _lines_of("\n\n".join(contents.forwarded), after=own)
+        if order.extent == "whole" and not is_withheld:
             files, left_out = _fitting_files(contents.files, order)
             names = _listed([words_as_markdown(_cut(file.name, _NAME_MAX)) for file in left_out])
             notes = [f"(Only in {ORIGINAL_NAME}: {names})"] if names else []
 
-    heading = _heading(mail, is_automatic=is_automatic)
+    heading = _heading(mail, _OWN_SUBJECT if is_withheld else field(mail, "subject"), is_automatic=is_automatic)
     left_bytes = order.text_max_bytes - len("\n\n".join([heading, *notes, "", "", SHORTENED * 2]).encode()) - 8
-    text = _fitting_lines(own, left_bytes, SHORTENED)
+    text = _fitting_lines(own, left_bytes, "…" if is_withheld else SHORTENED)
     quote = _fitting_lines(history, min(left_bytes - len(text.encode()), _HISTORY_MAX_BYTES), f"> {SHORTENED}")
     return ReadMail(
         markdown="\n\n".join(filter(None, (heading, text, *notes, quote))),
@@ -62,6 +72,7 @@ def read_mail(source: BinaryIO, order: Order) -> tuple[ReadMail, list[bytes]]:
         is_automatic=is_automatic,
         identity=header.identity_of(head, body_digest),
         files=[FileHead(file.name, file.media_type, len(file.content)) for file in files],
+        keeps_original=not is_withheld,
     ), [file.content for file in files]
 
 
@@ -87,11 +98,11 @@ def _parsed(source: BinaryIO, *, is_whole: bool) -> Message:
     return parser.close()
 
 
-def _heading(mail: Message, *, is_automatic: bool) -> str:
+def _heading(mail: Message, subject: str, *, is_automatic: bool) -> str:
     def people(name: str) -> str:
         return _listed([_person(each) for each in header.mailboxes(mail, name)])
 
-    subject = words_as_markdown(_cut(field(mail, "subject"), _SUBJECT_MAX)) or "(no subject)"
+    subject = words_as_markdown(_cut(subject, _SUBJECT_MAX)) or "(no subject)"
     lines = [f"**{subject}**", f"From: {people('from') or '(unknown)'}{' · automatic mail' * is_automatic}"]
     if any(each.address.lower() != header.sender_of(mail) for each in header.mailboxes(mail, "reply-to")):
         lines.append(f"Reply-To: {people('reply-to')}")

@@ -7,8 +7,10 @@ from typing import Literal
 from msgspec import Struct
 
 ORIGINAL_NAME = "original.eml"
-"""The file with the mail as it arrived. Every mail's message has it, so whatever is not shown stays reachable."""
+"""The file with the mail as it arrived. Through it, whatever is not shown stays reachable."""
 SHORTENED = f"… (shortened, see {ORIGINAL_NAME})"
+OWN_ID_PREFIX = "raft-chat."
+"""The `Message-ID` of each mail that the chat sends begins with it, so that `own_mails.py` knows their answers."""
 
 Extent = Literal["whole", "beginning", "header"]
 """How much of a mail is read. Each is tried when the one before it has failed. Only the first gives files."""
@@ -51,3 +53,5 @@ class ReadMail(Struct, frozen=True):
     is_automatic: bool
     identity: Identity
     files: list[FileHead]
+    keeps_original: bool = True
+    """False if it may have one of the chat's own mails in it (`own_mails.py`)."""

@@ -15,11 +15,11 @@ from tests.support.nodes import postfix
 from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.own_machine import own_machine
 from tests.support.nodes.people import asked, register, token_of
-from tests.support.raw_mails import answer, mail
+from tests.support.raw_mails import CODE, PRIVATE, answer, mail, own_mail
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
-ANN = "ann@example.org"
+ANN, SUPPORT = "ann@example.org", f"support@{postfix.ALIAS_DOMAIN}"
 
 
 def follow_recipe(server: postfix.Postfix, url: str) -> None:
@@ -30,9 +30,9 @@ def follow_recipe(server: postfix.Postfix, url: str) -> None:
     subprocess.run(["bash", "-ec", recipe], cwd=ROOT, env=env, check=True)
 
 
-def send(sent: EmailMessage, sender: str = ANN) -> None:
+def send(sent: EmailMessage | bytes, sender: str = ANN, to: str = SUPPORT) -> None:
     with smtplib.SMTP(postfix.HOST, postfix.RELAY_PORT, "customer.example") as client:
-        client.sendmail(sender, f"support@{postfix.ALIAS_DOMAIN}", bytes(sent))
+        client.sendmail(sender, to, bytes(sent))
 
 
 @pytest.mark.sampled(group="long")
@@ -58,6 +58,7 @@ def test_postfix_keeps_mails_while_the_chat_is_down_and_bounces_only_a_too_large
 
         ask("PUT", "", Create=True)
         ask("PUT", "/settings", TaskPerThread=True)
+        (server.directory / "aliases").write_text('gone: "|echo mailbox is closed; exit 67"\n')
         follow_recipe(server, url := ask("POST", "/hooks", Label="Support")["URL"])
         server.start()
 
@@ -86,3 +87,8 @@ def test_postfix_keeps_mails_while_the_chat_is_down_and_bounces_only_a_too_large
         bounce = wait_for("the bounce", lambda: next(server.directory.glob("mail/all/new/*"), None), 60).read_text()
         assert "5.3.4" in bounce
         assert url.rpartition("/")[2] not in bounce + server.log()
+
+        send(own_mail(), sender=SUPPORT, to=f"gone@{postfix.ALIAS_DOMAIN}")
+        bounced = arrived(5)[-1]
+        assert "mailbox is closed" in bounced["Message"]
+        assert ("Files" in bounced, CODE in str(bounced), PRIVATE in str(bounced)) == (False, False, False)

@@ -10,6 +10,7 @@ from email.utils import format_datetime, formataddr
 from hashlib import sha256
 
 from raftchat.chat.state import ChatState
+from raftchat.mail_text.result import OWN_ID_PREFIX
 from raftchat.net.mail_addresses import on_the_wire
 from raftchat.server.core.mail.document import Document, as_html, as_plain_text, single_line
 
@@ -29,7 +30,7 @@ def encode(state: ChatState, document: Document, to: str, key: str, time_ms: int
         "To": on_the_wire(to),
         "Subject": _header_text(document.subject, _SUBJECT_MAX, "Subject"),
         "Date": format_datetime(datetime.fromtimestamp(time_ms // 1000, UTC)),
-        "Message-ID": f"<{id}@{sender.rpartition('@')[2]}>",
+        "Message-ID": f"<{OWN_ID_PREFIX}{id}@{sender.rpartition('@')[2]}>",
         "Auto-Submitted": "auto-generated",
         "X-Auto-Response-Suppress": "OOF, AutoReply",
     }

@@ -123,8 +123,9 @@ def _route(path: str, operation_id: str, summary: str, description: str, *parame
     " has nothing to show in Slack's format, it is read as a message for Discord, an event of GitHub or GitLab, or"
     " Alertmanager's alerts. A card for Teams is read as one. A payload with nothing to read: 422 `message_empty`."
     f"\n\nWith `Content-Type: {MAIL_TYPE}`, the body is a raw mail. It is posted with its attachments and its original"
-    " as files, in the thread of the room's mail that it answers, and only once. The query is ignored. A mail that is"
-    " too large gets 413 `file_too_large`; after any other error, keep the mail and try again.",
+    " as files, in the thread of the room's mail that it answers, and only once. One that answers or contains a mail"
+    " of the chat is posted without its quote and files. The query is ignored. A mail that is too large gets 413"
+    " `file_too_large`; after any other error, keep the mail and try again.",
 )
 @_route(
     "/hooks/{id}/{secret}/{format}",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Any
 
 from starlette.requests import Request
 
@@ -50,11 +51,10 @@ async def post_mail(
         # A thread that an automatic mail has begun is no task, so no question may be drawn into it.
         keys = [identity.fingerprint, *(() if mail.is_automatic else identity.keys)]
         stored = Mail(mail.sender, keys, mail.is_automatic, mail.quoted_lines)
-        files = [*upload.files[1:], original]
-        members = {
-            "Hook": {"ID": hook.id, "Icon": _ICON, "Mail": stored.to_member()},
-            "Files": [_harmless(file.attachment()) for file in files],
-        }
+        files = [*upload.files[1:], original] if mail.keeps_original else []
+        members: dict[str, Any] = {"Hook": {"ID": hook.id, "Icon": _ICON, "Mail": stored.to_member()}}
+        if files:
+            members["Files"] = [_harmless(file.attachment()) for file in files]
         new = NewPost(Draft(mail.markdown, "", members), reply_to(_parent(services, room, identity.related)), author)
         # The key settles two deliveries at once. The state above knows a mail for longer, and from any hook.
         posted = await post_as_hook(services, hook.id, room, new, key or identity.fingerprint.encode(), files)

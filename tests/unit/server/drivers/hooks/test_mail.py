@@ -16,7 +16,9 @@ from typing import Any
 import httpx2
 import pytest
 
+from raftchat.chat import vacuum
 from raftchat.chat.commands import delete_message, remove_room
+from raftchat.chat.events import Budget, VacuumMessages
 from raftchat.chat.files.attachments import BINARY
 from raftchat.chat.keyspaces import Space
 from raftchat.ipc.file_requests import Holding
@@ -24,12 +26,13 @@ from raftchat.mail_text.message import read_mail
 from raftchat.server.core.services.link.raft_link import RaftLink
 from raftchat.server.drivers.hooks import mail_reader
 from raftchat.table.keyspace import Keyspace
-from tests.support.raw_mails import ANN, AS_MAIL, PHOTO, answer, mail
+from tests.support.raw_mails import ANN, AS_MAIL, CODE, PHOTO, PRIVATE, answer, mail, own_mail
 from tests.support.server.files import Archive
 from tests.support.server.hooks import Office
 from tests.support.server.people import FAST, member
 from tests.support.server.worker import running
 from tests.support.storage.exports import Outcome, lines
+from tests.support.waiting import wait_for
 
 LIMITS = {"mail_size_max_bytes": 2**20, "mail_read_cpu_max_s": 2, "mail_read_memory_max_bytes": 150 * 2**20}
 
@@ -189,6 +192,49 @@ def test_deleted_mail_leaves_no_digest_and_its_answer_begins_a_new_thread(suppor
     assert support.rows() == [0, 0]
 
 
+def test_rows_that_wait_for_the_vacuum_suppress_no_mail(support: Support, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(vacuum, "FIRST_STEP_ROWS", 0)
+    support.posted(mail())
+    support.commit(remove_room(b"ops"))
+    assert support.create("ops", support.yan).is_success
+    assert support.rows() == [3, 3]
+    support.deliver(mail(), support.hook()["URL"])
+    assert len(support.posts()) == 1
+
+
+def test_vacuum_removes_no_more_rows_than_its_budget(support: Support) -> None:
+    below = support.posted(mail())["ID"] + 1
+    step = VacuumMessages(b"ops", below, Budget(2))
+    support.worker.call(lambda: support.state.mail_threads._vacuum_messages(support.state, step))
+    assert support.rows() == [1, 1]
+
+
+def test_answer_finds_a_mail_that_was_posted_while_it_was_read(
+    support: Support, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    raft, read = support.worker.raft, mail_reader.MailReader.read
+    raft.commit_at_once, before = False, len(raft.proposals)
+
+    async def read_and_fall_behind(*arguments: Any) -> Any:
+        raft.answer_reads = False
+        return await read(*arguments)
+
+    def catch_up() -> None:
+        raft.commit_at_once = raft.answer_reads = True
+        raft.commit()
+        raft.end_reads(raft.committed)
+
+    with ThreadPoolExecutor(2) as pool:
+        pool.submit(support.deliver, mail())
+        wait_for("the question is in the log", lambda: len(raft.proposals) > before)
+        monkeypatch.setattr(mail_reader.MailReader, "read", read_and_fall_behind)
+        pool.submit(support.deliver, answer("Any news?", "2", "1"))
+        wait_for("the answer waits", lambda: raft.unanswered_reads or len(raft.proposals) > before + 1)
+        support.worker.call(catch_up)
+    question, reply = support.posts()
+    assert reply.get("Thread") == question["ID"]
+
+
 def test_imported_mail_keeps_its_marks_and_digests(support: Support, tmp_path: Path) -> None:
     post = support.posted(answer("Away\n> old", "2", "1", Auto_Submitted="auto-replied"))
     assert post["Hook"]["Mail"].keys() == {"From", "Keys", "Automatic", "QuotedLines"}
@@ -248,6 +294,18 @@ def test_mail_beyond_the_limits_keeps_the_text_at_its_beginning(real: Support) -
     post = real.posted(b"Subject: Deep\n" + first + b"".join(_PARTS % (n, n) for n in range(1, 1200)))
     assert "It burns.\n\n(This mail is too large" in post["Message"]
     assert [file["Name"] for file in post["Files"]] == ["original.eml"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("depth", [1, 1200], ids=["readable", "beyond the parser"])
+def test_bounce_of_the_chats_own_mail_is_posted_without_it_and_without_its_original(real: Support, depth: int) -> None:
+    parts = b"".join(_PARTS % (n, n) for n in range(depth))
+    raw = b"Return-Path: <>\n" + parts + b"Content-Type: message/rfc822\n\n" + own_mail()
+    post = real.posted(raw)
+    assert ("Files" in post, CODE in str(post), PRIVATE in str(post)) == (False, False, False)
+    assert "original are left out" in post["Message"]
+    assert real.ask("GET", f"/files/{sha256(raw).hexdigest()}/original.eml", real.yan).status_code == 404
+    assert real.posted(raw) == post
 
 
 @pytest.mark.slow
