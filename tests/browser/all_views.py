@@ -271,8 +271,7 @@ def composer(walker: Walker, team: Team) -> None:
 def urgent(walker: Walker, team: Team) -> None:
     team.ask("PUT", "/me/settings", MEMBER, PausedUntil="2999-01-01T00:00:00Z")
     own = team.say(ADMIN, f"@{MEMBER} {WORD}", Urgent=True)
-    in_room(walker)
-    walker.look(f'#log [data-id="{own}"] .urgent-mark [data-state]')
+    walker.go(f"#/{ROOM}/{own}", f'#log [data-id="{own}"] .urgent-mark [data-state]')
     walker.type("#message", f"@{MEMBER} {WORD}", "#urgent-note p")
     walker.type("#message", "")
     team.ask("DELETE", f"/rooms/{ROOM}/messages/{own}")
