@@ -235,6 +235,16 @@ def test_reminder_reaches_only_the_missing_in_an_announcements_room_and_leads_to
     assert reminder["Reminder"] == {"RoomName": NAME, "ID": id}
 
 
+@pytest.mark.parametrize("loses_room", ["reader", "asker"])
+def test_waiting_reminder_is_dropped_if_its_reader_or_its_asker_has_lost_the_room(team, loses_room):
+    team.let_in("bob")
+    team.remind(team.announce(team.yan, NAME), team.yan, NAME)
+    name = "bob" if loses_room == "reader" else "yan"
+    team.ask("DELETE", f"/rooms/{NAME}/members/{name}", team.zoe).raise_for_status()
+    assert team.send() is None
+    assert team.reminded() == {"zoe": int(loses_room == "reader"), "yan": 0, "bob": 0}
+
+
 def test_reminder_is_in_its_readers_language(team):
     team.ask("PUT", "/me/settings", team.yan, {"Language": "de"}).raise_for_status()
     team.remind(team.poll())
