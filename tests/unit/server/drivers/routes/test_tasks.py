@@ -13,6 +13,8 @@ from websockets.sync.client import ClientConnection
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
+from raftchat.chat.accounts.names import guards
+from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.access_commands import remove_member
@@ -201,6 +203,8 @@ def test_a_room_opens_a_task_for_each_thread_but_not_for_calls_or_automatic_mail
     question, guests, mail = desk.question(), desk.say(ROOM, "help"), desk.mail()
     desk.reply(desk.yan, question, room=ROOM)
     desk.mail(Automatic=True)
+    desk.commit(CreateSender("raft-chat", guards("raft-chat")).command())
+    desk.say(ROOM, "a notice of the chat's own", user="raft-chat")
     desk.commit(Command(KIND_POST, ROOM.encode(), encode_post("zoe", "join", {"Call": "https://meet.example/a"})))
     assert desk.marks() == dict.fromkeys((question, guests, mail), OPEN)
     assert (desk.lists(desk.zoe), desk.open_count()) == (([], [question]), 3)
@@ -253,6 +257,15 @@ def test_a_socket_gets_no_count_of_a_room_that_it_cannot_read(desk: Helpdesk) ->
         desk.task(desk.zoe, desk.message, NAME)
         desk.question()
         assert next_with(socket, "OpenTasks")["RoomName"] == ROOM
+
+
+def test_a_token_that_is_limited_to_other_rooms_gets_no_frame_for_its_accounts_task(desk: Helpdesk) -> None:
+    limited = desk.ask("POST", "/me/tokens", desk.zoe, {"Rooms": [ROOM]}).json()["Token"]
+    with desk.socket(limited, f"?tasks=true&room={ROOM}") as socket:
+        assert next_with(socket, "MyTasks")["MyTasks"]["Waiting"] == 0
+        desk.task(desk.zoe, desk.message, NAME)
+        desk.question()
+        assert next_with(socket, "MyTasks")["MyTasks"]["Waiting"] == 1
 
 
 def test_a_task_goes_with_its_message_and_forgets_a_deleted_account(desk: Helpdesk) -> None:

@@ -9,6 +9,7 @@ from unittest.mock import patch
 
 import pytest
 
+from raftchat.chat.tasks.commands import TaskNotified
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.jobs.timer import tasks
 from raftchat.server.jobs.timer.tasks import UNDO_S, TaskNotices
@@ -82,6 +83,15 @@ def test_a_notice_is_not_repeated_by_a_leader_that_does_not_know_of_it(desk: Hel
     assert desk.state.tasks.news
     wait(desk)
     assert len(told(desk)["yan"]) == 1
+
+
+def test_a_change_while_a_notice_is_posted_gets_its_own(desk: Helpdesk) -> None:
+    desk.task(desk.bob, id := desk.question(), Assignee="yan")
+    notified = TaskNotified(id, desk.state.tasks.news[ROOM.encode(), id].changed_at)
+    desk.task(desk.yan, id, State="done")
+    desk.commit(notified.command(ROOM.encode()))
+    wait(desk)
+    assert list(told(desk)) == ["zoe"]
 
 
 def test_a_refused_notice_does_not_hold_up_the_others(desk: Helpdesk, caplog: pytest.LogCaptureFixture) -> None:
