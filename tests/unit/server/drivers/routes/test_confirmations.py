@@ -303,6 +303,12 @@ def test_closed_poll_reminds_nobody(team):
     assert team.reminded() == {"zoe": 0, "yan": 0, "bob": 0}
 
 
+def test_archived_room_reminds_nobody_since_nobody_can_confirm_there(team):
+    team.remind(id := team.announce(room=NAME), room=NAME)
+    team.ask("PUT", f"/rooms/{NAME}/settings", team.zoe, {"Archived": True}).raise_for_status()
+    assert (team.send(), team.remind(id, room=NAME), team.reminders(team.yan)) == (None, "room_archived", [])
+
+
 def test_reminder_goes_with_its_room_and_with_the_account_that_asked(team):
     team.remind(team.announce(room=NAME), room=NAME)
     team.remind(kept := team.announce(team.yan), team.yan)
