@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import httpx2
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
@@ -13,6 +14,7 @@ from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_room, open_settings, show_sidebar, visit, visit_as
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import device, register
+from tests.support.raw_mails import AS_MAIL, mail
 from tests.support.waiting import wait_for
 
 
@@ -201,6 +203,43 @@ def test_on_a_phone_a_task_displaces_neither_rows_nor_the_name_of_a_private_room
     for label in ("More…", "People in this room"):
         page.get_by_role("menuitem", name=label).tap()
     expect(page.locator("#members-dialog")).to_be_visible()
+
+
+@pytest.mark.sampled(group="short")
+@pytest.mark.parametrize("screen", ["wide", "phone"])
+def test_a_list_shows_a_mail_in_a_low_row_with_its_subject_first_and_its_files_counted(
+    new_context: NewContext, node: Node, screen: str
+) -> None:
+    register(node, "Ada", Role="admin")
+    ben, ada = Colleague(node, "Ben"), device(node, "Ada")
+    url = ada("POST", "/rooms/general/hooks", Label="Support mail").json()["URL"]
+    ben.say("The **printer** is on fire\n\n- second floor\n- room 12")
+    for subject, count in (("Cannot log in", 0), ("Invoice 17 is wrong", 2)):
+        sent = mail("Hello team,\n\n" + "it fails. " * 80, Subject=subject, From="Eve Meyer <eve.meyer@example.org>")
+        for number in range(count):
+            sent.add_attachment(b"%PDF", maintype="application", subtype="pdf", filename=f"{number}.pdf")
+        httpx2.post(url, content=bytes(sent), headers=AS_MAIL, timeout=60).raise_for_status()
+    for each in node.history("general"):
+        ada("PUT", f"/rooms/general/messages/{each['ID']}/task", Assignee="Ada").raise_for_status()
+    page = visit_as(new_context(**(PHONE if screen == "phone" else {})).pages[0], node, "Ada")
+
+    def check(name: str) -> None:
+        rows = page.locator(".task-list > li:visible")
+        expect(rows.locator("p")).to_have_text(["Invoice 17 is wrong", "Cannot log in", "The printer is on fire"])
+        expect(rows.first.locator(".task-origin")).to_contain_text("From: Eve Meyer <eve.meyer@example.org>")
+        expect(rows.locator(".task-rest")).to_contain_text(["Hello team, it fails.", "Hello team", "second floor"])
+        expect(rows.locator(".task-line > small")).to_have_text(["2 files"])
+        expect(rows.locator(".avatar.hook")).to_have_count(2)
+        expect(rows.first.locator("time")).to_be_in_viewport(ratio=1)
+        photograph(page, f"{name}-{screen}")
+        assert max(each.bounding_box()["height"] for each in rows.all()) < 130
+        looks_right(page)
+
+    page.click("#to-room-tasks")
+    check("room-tasks")
+    page.goto(f"{node.url}/#//tasks")
+    expect(page.locator("#tasks-page")).to_be_visible()
+    check("my-tasks")
 
 
 @pytest.mark.deep

@@ -82,7 +82,7 @@ const fileView = (chat, file) => html`<span class="file-card">
   ${fileLabel(file)}
 </span>`;
 
-export function messageOption(app, result, hasPlace = true) {
+export function messageOption(app, result) {
   const [{ store, chat }, { RoomName, Post, IsNote }] = [app, result];
   const room = roomOf(store, RoomName);
   const title = html`<bdi>${room.direct ? "" : "#"}${titleOf(store, RoomName)}</bdi>`;
@@ -96,7 +96,7 @@ export function messageOption(app, result, hasPlace = true) {
     kind: "result",
     view: html`${IsNote ? html`<span class="avatar hue-2">${icon("note")}</span>` : authorAvatar(Post)}<div>
       <small>${guestTag(Post)}<strong>${IsNote ? t("Room note") : authorView(Post)}</strong>${isByProgram(Post) ? ` ${t("(bot)")}` : Post.ByAssistant && ` ${t("(via assistant)")}`} ·
-        ${hasPlace && [isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place, " · "]}<time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
+        ${isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place} · <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir=${directionOf(Post.Message)}>${snippetView(result.parts)}</p>
       ${Post.LinkPreview && html`<small><bdi>${Post.LinkPreview.Title}</bdi></small>`}
       ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map((file) => fileView(chat, file))}</div>`}

@@ -34,11 +34,10 @@ const mentioned = (names = []) => String(names.map((name) => people.get(name) ? 
 // Otherwise a screen reader names a row by all that it contains, and ends with its buttons.
 const spokenText = ({ Message, Files = [], ...rest }) =>
   [excerpt({ ...rest, Message: Message.slice(0, 2 * LABEL_MAX) }, LABEL_MAX), ...Files.map(({ Alt, Name }) => Alt || Name)].filter(Boolean).join(", ");
-const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Icon} aria-hidden="true"></span>`;
 
 // A grouped row shows only its time, in the margin. Screen readers still get the name.
 export function messageContent(message, time, grouped, { me, rooms, actions }, quote = null, tabIndex = 0, linked = [], layout = null) {
-  const { Message, Mentions, Hook, EditedAt } = message;
+  const { Message, Mentions, EditedAt } = message;
   const quoted = linked.map(({ href }) => href);
   const [byProgram, parts] = [isByProgram(message), slots.messageParts.all(message, tabIndex)];
   const inputs = [Message, me, byProgram, mentioned(Mentions), linkCount(message, rooms), EditedAt, teamLists.revision, ...quoted];
@@ -47,7 +46,7 @@ export function messageContent(message, time, grouped, { me, rooms, actions }, q
     return richText(Message, { me, mentioned: Mentions, rooms, byProgram, quoted, edited, whole: Boolean(message.Streaming) });
   };
   return html`
-    ${!grouped && (Hook?.Icon ? hookIcon(Hook) : authorAvatar(message))}
+    ${!grouped && authorAvatar(message)}
     <p class=${grouped ? "gutter" : "byline"}>
       <strong class=${grouped ? "hidden" : null} dir="auto">${authorView(message)}</strong>
       ${!grouped && statusView(people.authorOf(message))}

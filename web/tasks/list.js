@@ -1,6 +1,5 @@
 // Shows open tasks, and below them the done ones on request. A row leads to its thread, and has the task's mark.
 
-import { messageOption } from "../frame/found.js";
 import { goTo } from "../frame/parts.js";
 import { repliesText } from "../room/conversation.js";
 import { t, tc } from "../text/i18n.js";
@@ -9,6 +8,7 @@ import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { Listing } from "./listing.js";
 import { markView } from "./mark.js";
+import { filesText, summaryView } from "./summary.js";
 
 /** @typedef {import("./listing.js").Row} Row */
 /** @typedef {(query: { state: "open" | "done", limit: number, before: number | null }) => ReturnType<import("./listing.js").Read>} Read */
@@ -108,11 +108,12 @@ export class TaskList {
       else goTo(app.store, room, Post.ID);
       app.beside.open(Post.ID);
     };
+    const facts = [Post.Replies && repliesText(Post.Replies), filesText(Post)].filter(Boolean).join(" · ");
     return html`<li data-task=${Post.ID}>
-      <a class="result" id="task-${Post.ID}" href=${permalink(room, Post.ID)} @click=${open}>${messageOption(app, row, !this.#room).view}</a>
+      <a class="result" id="task-${Post.ID}" href=${permalink(room, Post.ID)} @click=${open}>${summaryView(app.store, Post, this.#room ? undefined : room)}</a>
       <div class="task-line">
         ${markView(app, Post, room)}
-        ${Post.Replies && html`<small>${repliesText(Post.Replies)}</small>`}
+        ${facts && html`<small>${facts}</small>`}
       </div>
     </li>`;
   }

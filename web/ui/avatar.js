@@ -13,7 +13,8 @@ export const avatar = (user) => view(user, people.face(user));
 
 // A guest, a hook or an earlier holder of a name does not get the picture of the account that has it now.
 export function authorAvatar(message) {
-  const { User } = message;
+  const { User, Hook } = message;
+  if (Hook?.Icon) return html`<span class="avatar hook" data-initials=${Hook.Icon} aria-hidden="true"></span>`;
   const isOther = people.get(User) && !people.authorOf(message);
   return isOther ? view(null, { hue: hueOf(User), initials: initials(User) }) : avatar(User);
 }
