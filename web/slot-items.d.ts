@@ -104,6 +104,8 @@ export type ComposerPart = (composer: ComposerHost) => {
   view(text: string, place: string): unknown;
   /** What it adds to the post, as `chat.send` and `chat.schedule` take it. */
   members?(): object;
+  /** Why this Markdown cannot be sent, if it cannot. The draft then stays as it is. */
+  refusal?(text: string): string | Falsy;
 };
 
 export type Draft = {

@@ -4,7 +4,7 @@ import httpx2
 from playwright.sync_api import expect
 
 from tests.browser.dialogs import settings
-from tests.browser.looks import looks_right
+from tests.browser.looks import looks_right, photograph
 from tests.browser.messages import Colleague, as_ada, row
 from tests.support.browser.page import visit_as
 from tests.support.nodes.people import device, register
@@ -96,3 +96,24 @@ def test_hook_gets_a_group_in_its_dialog_and_the_room_sees_why_an_alert_did_not_
     marks = ["UrgentNo device to ring: Bob", "Nobody was rung: this alert has rung in the last four hours."]
     expect(page.locator("#log .urgent-mark")).to_have_text(marks)
     looks_right(page)
+
+
+def test_urgent_draft_for_everybody_is_refused_before_any_question_and_stays_urgent(page, node):
+    Colleague(node, "Bob").say("hello")
+    for number in range(11):
+        register(node, f"person{number}")
+        device(node, f"person{number}")("PUT", "/me/rooms/general", Joined=True)
+    as_ada(page, node).click("#post-menu")
+    page.get_by_role("menuitemcheckbox", name="Urgent").click()
+    page.fill("#message", "@all fire!")
+    why = "An urgent message cannot ring everybody. Mention the people or the group that it should ring."
+    expect(page.locator("#urgent-note")).to_have_text(why)
+    page.press("#message", "Enter")
+    expect(page.locator("#error")).to_have_text(f"Not sent. {why}")
+    expect(page.locator("#message")).to_have_value("@all fire!")
+    expect(page.locator("dialog[open], #log .pending")).to_have_count(0)
+    photograph(page, "urgent-for-everybody")
+    looks_right(page)
+    page.fill("#message", "@Bob fire!")
+    page.press("#message", "Enter")
+    expect(page.locator("#log .urgent-mark strong")).to_have_text("Urgent")

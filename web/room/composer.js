@@ -563,8 +563,10 @@ export class Composer {
     // With nothing to answer, it would be posted to the room.
     const isThreadGone = thread && !window.messages.length && quotes.get(thread) === null;
     if (isThreadGone) return this.showError(t("Not sent: this thread no longer exists."));
+    const refusal = this.#parts.map((part) => part.refusal?.(text)).find(Boolean);
     if (this.#edit) this.#save();
     else if ((!text.trim() && this.tray.isEmpty) || !(this.#store.account || this.#acceptGuestName())) return;
+    else if (refusal) this.showError(refusal);
     else if (needsCheck(text) || this.#commands.mayBeCall(this.#draft)) this.#call(text);
     else this.#send(text);
   }

@@ -24,7 +24,7 @@ export function mountUrgent(app) {
     load().then(() => views?.ring(UrgentRing));
   });
   slots.composerMenu.add({ name: "urgent", label: t("Urgent"), icon: "bell", applies: () => store.account?.Role !== "external" }, 20);
-  slots.composerParts.add((composer) => ({ view: (text) => views?.composerNote(composer, text) }));
+  slots.composerParts.add((composer) => ({ view: (text) => views?.composerNote(composer, text), refusal: (text) => views?.refusal(composer, text) }));
   slots.personNotes.add((user) => store.account && loaded(html`<paused-note .user=${user}></paused-note>`));
   slots.messageMarks.add(({ NotUrgent }) => NotUrgent && loaded(html`<not-urgent class="urgent-mark" .why=${NotUrgent}></not-urgent>`), 10);
   slots.messageMarks.add(({ Urgent, ID, User, Hook }, room) => Urgent && html`<div class="urgent-mark">

@@ -2,7 +2,7 @@
 
 import { defineAddressees } from "./addressees.js";
 import { Availabilities, definePausedNote } from "./availability.js";
-import { composerNote } from "./composer-note.js";
+import { composerNote, composerRefusal } from "./composer-note.js";
 import { defineNotUrgent } from "./not-urgent.js";
 import { mountRinging, reportAudible } from "./ringing.js";
 
@@ -14,5 +14,5 @@ export function mountViews(app) {
   definePausedNote(known);
   reportAudible(app);
   app.store.changed("composer");
-  return { ring: mountRinging(app), composerNote: composerNote.bind(null, app.store, known) };
+  return { ring: mountRinging(app), composerNote: composerNote.bind(null, app.store, known), refusal: composerRefusal.bind(null, app.store) };
 }

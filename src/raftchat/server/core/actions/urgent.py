@@ -13,7 +13,7 @@ from raftchat.server.core.services.services import Services
 declare("urgent_forbidden", Kind(403, False, "Guests and external people cannot send urgent messages."))
 declare(
     "urgent_for_nobody",
-    Kind(422, False, "An urgent message needs a direct room, or a mention of a person or group there. Not `@all`."),
+    Kind(422, False, "An urgent message needs a direct room, or a mention of a person or group there. Not @all."),
 )
 declare("urgent_for_too_many", Kind(422, False, "An urgent message can ring at most {max} people.", max=PEOPLE_MAX))
 declare(
