@@ -1073,6 +1073,7 @@ export type InboxItem = {
   Read: boolean;
   Personal?: boolean;
   AboutOwnTask?: boolean;
+  TaskReopened?: boolean;
   Question?: Message;
 };
 

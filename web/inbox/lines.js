@@ -37,8 +37,8 @@ export function timeView({ PostedAt }) {
 }
 
 /** @param {import("./ranks.js").Sign} sign */
-export const signView = ({ icon: name, text, tone }) =>
-  html`<span class="why" data-tone=${tone} title=${text}>${icon(name)}<span class=${tone === "urgent" ? null : "hidden"}>${text}</span></span>`;
+export const signView = ({ icon: name, text, tone, isWritten }) =>
+  html`<span class="why" data-tone=${tone} title=${text}>${icon(name)}<span class=${isWritten ? null : "hidden"}>${text}</span></span>`;
 
 /** @param {string} titleID Of the row's heading. @param {() => unknown} run */
 export const doneButton = (titleID, run) => html`

@@ -5,7 +5,8 @@ import { t } from "../text/i18n.js";
 
 /**
  * @typedef {import("./conversations.js").Item} Item
- * @typedef {{ icon: string, text: string, tone?: "urgent" | "personal" }} Sign Says in a row why it is there.
+ * @typedef {{ icon: string, text: string, tone?: "urgent" | "personal", isWritten?: boolean }} Sign
+ *   Says in a row why it is there. Without `isWritten`, only its icon is seen.
  * @typedef {{ holds: (item: Item, me: string) => unknown, sign?: Sign }} Rank
  */
 
@@ -19,7 +20,11 @@ export const BY_NAME = { icon: "at", tone: "personal", text: /* Translators: sai
 const RANKS = [
   {
     holds: ({ Post, Personal }) => Personal && Post.Urgent,
-    sign: { icon: "bell", tone: "urgent", text: t("Urgent") },
+    sign: { icon: "bell", tone: "urgent", isWritten: true, text: t("Urgent") },
+  },
+  {
+    holds: ({ TaskReopened }) => TaskReopened,
+    sign: { icon: "task", tone: "personal", isWritten: true, text: t("Task reopened") },
   },
   {
     holds: isOwnTask,

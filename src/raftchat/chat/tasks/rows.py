@@ -33,6 +33,8 @@ class Task(NamedTuple):
     """Who wrote the message."""
     maker: int = 0
     """Who made the message a task. 0: its room did."""
+    reopened_at: int = 0
+    """The ID of the reply that has reopened it, until it is done again."""
 
     @property
     def askers(self) -> set[int]:
@@ -45,7 +47,8 @@ class Task(NamedTuple):
         return dict.fromkeys(self.askers, Role.WAITING) | ({self.assignee: Role.ASSIGNEE} if self.assignee else {})
 
     def without(self, accounts: Container[int]) -> Task:
-        return Task(bool(self.is_done), *(0 if account in accounts else account for account in self[1:]))
+        assignee, author, maker = (0 if each in accounts else each for each in (self.assignee, self.author, self.maker))
+        return Task(bool(self.is_done), assignee, author, maker, self.reopened_at)
 
 
 class TaskRows:

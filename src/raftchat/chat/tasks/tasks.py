@@ -178,7 +178,7 @@ class Tasks(TablePart):
             task = task._replace(assignee=given.assignee)
         if given.state == "open" and task.is_done:
             return _reopened(state, key, task)
-        return task._replace(is_done=True) if given.state == "done" else task
+        return task._replace(is_done=True, reopened_at=0) if given.state == "done" else task
 
     def _apply_import(self, state: ChatState, entry: Entry, given: ImportTask) -> str | None:
         if refusal := _unfit_message(state, entry.key, given.id):
@@ -242,7 +242,8 @@ class Tasks(TablePart):
             try:
                 if key in self.rooms and (task := self.rows.get(key, root)) and _reopens(state, task, reply, fields):
                     # The reply has stamped the first message already.
-                    self._store(key, root, reopened := _reopened(state, key, task), reply)
+                    reopened = _reopened(state, key, task)._replace(reopened_at=reply)
+                    self._store(key, root, reopened, reply)
                     self._note_news(key, root, task, reopened, reply, 0)
             except Exception as error:
                 blame_entry(KIND_POST, reply, error)

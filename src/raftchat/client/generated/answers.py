@@ -533,6 +533,8 @@ class InboxItem:
     """A direct message, or a mention of the account's own name. A group's mention only if it is urgent."""
     about_own_task: bool = False
     """A notice whose `Reminder` points to a task that is open now, and assigned to the account."""
+    task_reopened: bool = False
+    """The reply that has reopened a task of the account's, or a later one. Only until the task is done again."""
     question: Message | None = None
 
     @classmethod
@@ -545,6 +547,7 @@ class InboxItem:
             get("Read", False),
             get("Personal", False),
             get("AboutOwnTask", False),
+            get("TaskReopened", False),
             None if get("Question") is None else Message.from_json(value["Question"]),
         )
 

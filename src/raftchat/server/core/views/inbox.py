@@ -137,6 +137,11 @@ class Inbox:
         is_own = task is not None and not task.is_done and task.assignee == self._account.id
         return is_own and self._services.visibility.sees(self._session, key)
 
+    def is_in_reopened_task(self, item: Item) -> bool:
+        """Whether it is the reply that has reopened a task of the account's, or a later one of that thread."""
+        task = self._state.tasks.rows.get(item.key, item.thread) if item.thread else None
+        return task is not None and task.assignee == self._account.id and 0 < task.reopened_at <= item.id
+
     def is_first_personal(self, item: Item) -> bool:
         """A filter for `page` that takes personal items. Of a direct room or thread: the newest and urgent ones."""
         if item.reason is not Reason.DIRECT or "Urgent" in item.fields:
@@ -367,6 +372,8 @@ def _rows(services: Services, inbox: Inbox, items: Iterable[Item], *, questions:
         }
         if inbox.is_about_own_task(item):
             row["AboutOwnTask"] = True
+        if inbox.is_in_reopened_task(item):
+            row["TaskReopened"] = True
         if questions and item.thread not in threads:
             threads.add(item.thread)
             if (question := replica.message(item.key, item.thread)) is not None:

@@ -178,9 +178,11 @@ def _schemas(config: Config) -> Json:
     members |= {"Reason": {"enum": reasons}, "Read": {"type": "boolean"}}
     personal = "A direct message, or a mention of the account's own name. A group's mention only if it is urgent."
     own_task = "A notice whose `Reminder` points to a task that is open now, and assigned to the account."
+    reopened = "The reply that has reopened a task of the account's, or a later one. Only until the task is done again."
     optional = {
         "Personal": {"type": "boolean", "description": personal},
         "AboutOwnTask": {"type": "boolean", "description": own_task},
+        "TaskReopened": {"type": "boolean", "description": reopened},
         "Question": api.ref("Message"),
     }
     return {"InboxItem": api.shape(members, **optional)}

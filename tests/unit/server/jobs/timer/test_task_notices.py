@@ -131,6 +131,23 @@ def test_a_reply_that_reopens_a_task_reaches_its_assignee_once(desk: Helpdesk) -
     assert [item[:2] for item in desk.inbox(desk.yan)][1:] == [(replies[0], "reply")]
 
 
+def test_inbox_marks_the_replies_since_a_reply_reopened_ones_task_until_it_is_done(desk: Helpdesk) -> None:
+    def marked(token: str = desk.yan) -> list[int]:
+        return [item["Post"]["ID"] for item in desk.ask("GET", "/me/inbox", token).json() if "TaskReopened" in item]
+
+    desk.task(desk.yan, id := desk.question(), Assignee="yan")
+    desk.reply(desk.bob, id, room=ROOM)
+    desk.reply(desk.zoe, id, room=ROOM)
+    desk.task(desk.yan, id, State="done")
+    wait(desk)
+    replies = [desk.reply(desk.zoe, id, room=ROOM) for _ in range(2)]
+    wait(desk)
+    assert (marked(), marked(desk.bob), "yan" in told(desk)) == (replies[::-1], [], False)
+    desk.task(desk.yan, id, State="done")
+    desk.task(desk.yan, id, State="open")
+    assert marked() == []
+
+
 def test_an_assignee_follows_the_thread(desk: Helpdesk) -> None:
     desk.task(desk.bob, id := desk.question(), Assignee="yan")
     wait(desk)
