@@ -242,6 +242,46 @@ def test_a_list_shows_a_mail_in_a_low_row_with_its_subject_first_and_its_files_c
     check("my-tasks")
 
 
+@pytest.mark.sampled(group="medium")
+@pytest.mark.parametrize("loss", ["message", "room", "access"])
+def test_a_notice_says_that_its_task_is_out_of_reach(new_context: NewContext, node: Node, loss: str) -> None:
+    register(node, "Ben", Role="admin")
+    register(node, "Ada")
+    ben = device(node, "Ben")
+    ben("PUT", "/rooms/plans", Private=True).raise_for_status()
+    ben("PUT", "/rooms/plans/members/Ada").raise_for_status()
+    asked = ben("POST", "/rooms/plans", Message="the secret plan").json()["ID"]
+    ben("PUT", f"/rooms/plans/messages/{asked}/task", Assignee="Ada").raise_for_status()
+    page = visit_as(new_context(**(PHONE if loss == "room" else {})).pages[0], node, "Ada", "/#//inbox")
+    inbox, gone = page.locator("#inbox"), "The message was deleted, or you can no longer read it."
+    expect(inbox.locator(".linked-text")).to_have_text("the secret plan", timeout=30_000)
+    path = {"message": f"/messages/{asked}", "room": "", "access": "/members/Ada"}[loss]
+    ben("DELETE", f"/rooms/plans{path}").raise_for_status()
+    expect(inbox.locator(".linked")).to_have_text(gone)
+    page.reload()
+    expect(inbox.locator(".linked")).to_have_text(gone)
+    photograph(page, f"notice-without-{loss}")
+    looks_right(page)
+    inbox.locator(".peek").click()
+    expect(inbox.locator(".lead")).to_contain_text(gone)
+    expect(inbox).not_to_contain_text("secret")
+    photograph(page, f"closed-notice-without-{loss}")
+    looks_right(page)
+
+
+@pytest.mark.sampled(group="short")
+def test_the_inbox_says_that_a_reply_has_reopened_a_task(new_context: NewContext, node: Node) -> None:
+    ben = Colleague(node, "Ben")
+    asked = ben.say("the printer is on fire")
+    page = as_ada(new_context(**PHONE).pages[0], node)
+    device(node, "Ada")("PUT", f"/rooms/general/messages/{asked}/task", Assignee="Ada", State="done").raise_for_status()
+    page.goto(f"{node.url}/#//inbox")
+    ben.say("it still burns", ReplyTo=asked, ThreadOnly=True)
+    expect(page.locator("#inbox .why")).to_have_text("Task reopened")
+    photograph(page, "task-reopened")
+    looks_right(page)
+
+
 @pytest.mark.deep
 def test_tasks_are_taken_and_listed_through_a_failover(
     new_context: NewContext, new_cluster: Callable[..., Cluster]

@@ -3,6 +3,7 @@
 import { roomIcon } from "../frame/parts.js";
 import { newText, partnerOf, roomOf, titleOf } from "../frame/rooms.js";
 import { spokenOnly } from "../room/conversation.js";
+import { linksOf, lossOf } from "../room/linked.js";
 import { isDirect } from "../state/room-settings.js";
 import { t, tx } from "../text/i18n.js";
 import { element, permalink } from "../ui/element.js";
@@ -171,6 +172,8 @@ export class Card {
     const title = html`<bdi>${titleOf(store, room)}</bdi>`;
     const { lead: { Post } = this.#lastItem, sign } = leadOf(unread, store.name);
     const question = !this.#body && this.#host.questionOf(Post.Thread ?? 0);
+    if (Post.Reminder) this.#app.linked.want(linksOf(Post)[0]);
+    const loss = !this.#body && lossOf(Post, this.#app);
     const isByPartner = partnerOf(store, roomOf(store, room)) === Post.User;
     this.root.classList.toggle("is-open", this.#body !== null);
     this.root.classList.toggle("has-unread", unread.length > 0);
@@ -181,7 +184,7 @@ export class Card {
         ${thread > 0 ? threadTitle() : html`${roomIcon(store, roomOf(store, room))}<span>${title}</span>`}
       </a></h2>
       <button class="peek" type="button" aria-expanded=${this.#body !== null} aria-describedby=${this.id} @click=${() => this.#toggle()}>
-        ${icon("down")}<span class=${this.#body ? "hidden" : "lead"}>${question && questionView(question)}<span>${lineView(Post, !isByPartner)}</span></span>
+        ${icon("down")}<span class=${this.#body ? "hidden" : "lead"}>${question && questionView(question)}<span>${lineView(Post, !isByPartner)}</span>${loss && html`<span class="loss">${loss}</span>`}</span>
       </button>
       <small>
         ${sign && signView(sign)}

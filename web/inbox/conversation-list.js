@@ -62,7 +62,7 @@ export class ConversationList {
     const updateSoon = soon(() => this.#listing && this.#update());
     store.on("inbox", () => this.#listing && this.#refresh());
     chat.on("hello", () => this.#listing?.index === 0 && this.#hasFailed && (this.isLoaded ? this.#refresh() : this.#load()));
-    for (const topic of ["rooms", "threads", "people", "presence"]) store.on(topic, () => this.#listing && updateSoon());
+    for (const topic of ["rooms", "threads", "people", "presence", "linked"]) store.on(topic, () => this.#listing && updateSoon());
     store.on("amended", (/** @type {{ id: number, message: Item["Post"] | null }} */ { id, message }) => {
       if (this.#listing?.amend(id, message)) this.#update();
     });

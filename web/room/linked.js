@@ -50,6 +50,13 @@ export function quotesOf(message, { store, linked }) {
   });
 }
 
+/**
+ * For a notice whose message cannot be shown, why. It does not tell a deleted message from a hidden one.
+ * @param {any} message @param {import("../app.js").App} app
+ */
+export const lossOf = (message, { linked }) =>
+  message.Reminder && linked.isGone(linksOf(message)[0]) && t("The message was deleted, or you can no longer read it.");
+
 /** The inputs of a `memo` that draws these quotes. @param {Quote[]} quotes */
 export const quoteInputs = (quotes) => quotes.flatMap(({ message, where }) => [message, where, people.revision]);
 

@@ -18,7 +18,7 @@ import { authorView, statusView } from "../ui/person-name.js";
 import { html, keyed, memo } from "../ui/render.js";
 import { pinView, quoteView, reactionsView, repliesView, savedView, saveLabel } from "./conversation.js";
 import { dayLabel } from "./layout.js";
-import { linkedView, quoteInputs, quotesOf } from "./linked.js";
+import { linkedView, lossOf, quoteInputs, quotesOf } from "./linked.js";
 import { quickReactionsView } from "./quick-reactions.js";
 import { goneText } from "./retention.js";
 import { richText } from "./rich.js";
@@ -75,11 +75,11 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
   const mayEdit = inUse && actions.mayEdit(message);
   const keyword = message.User !== me && hasKeyword(context.app.store, room, message);
   const looks = [keyword, grouped, tabIndex, marked, editing, saved, inUse, mayEdit, hasAccount, linkCount(message, rooms)];
-  const linked = quotesOf(message, context.app);
+  const [linked, loss] = [quotesOf(message, context.app), lossOf(message, context.app)];
   const summary = Replies > 0 && !thread ? context.app.threads.summary(message) : null;
   if (summary) looks.push(JSON.stringify(summary), context.now.getDate());
   const layout = slots.messageControls.first({ timeline, key, message, tabIndex });
-  return memo([message, layout, room, me, people.revision, teamLists.revision, parent, actions.mayReact, actions.mayPin, slots.messageMarks.items.length, ...quoteInputs(linked), ...looks], () => {
+  return memo([message, layout, room, me, people.revision, teamLists.revision, parent, actions.mayReact, actions.mayPin, slots.messageMarks.items.length, ...quoteInputs(linked), loss, ...looks], () => {
     const posted = new Date(PostedAt);
     const chips = Reactions?.filter(({ Emoji }) => !slots.shownReactions.first(message, Emoji));
     const quote = quotes > 0 && quoteView(quotes, parent, actions, tabIndex);
@@ -111,6 +111,7 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
         ${Pinned && pinView()}
         ${saved && grouped && savedView()}
         ${messageContent(message, time, grouped, context, quote, tabIndex, linked, layout)}
+        ${loss && html`<p class="linked lost">${loss}</p>`}
         ${slots.messageMarks.all(message, room, tabIndex)}
         ${chips?.length > 0 && reactionsView({ ...message, Reactions: chips }, me, actions, tabIndex)}
         ${Replies > 0 && !thread && repliesView(message, summary, actions, tabIndex)}
