@@ -100,6 +100,7 @@ def test_two_people_edit_on_different_nodes_through_a_failover_and_lose_nothing(
     bob.reload()
     expect(bob.locator("#note-text")).to_have_value(draft)
     bob.click("#note-save")
+    expect(bob.locator("#note-conflict-title")).to_contain_text("Ada has changed the note")
     expect(bob.locator("#note-conflict dd")).to_have_text(["Cause: the disk", "Cause: the network"])
     expect(bob.locator("#note-text")).to_have_value(draft)
     looks_right(bob)

@@ -15,9 +15,14 @@ const ROWS_MAX = 16;
 const versionView = (title, lines) => html`<dt>${title}</dt>
   <dd>${lines.trim() ? html`<p dir="auto">${lines}</p>` : html`<i>${t("These lines were deleted.")}</i>`}</dd>`;
 
-/** @param {import("./room-note.js").Conflict} conflict */
-const conflictView = (conflict) => html`<div id="note-conflict" role="group" aria-labelledby="note-conflict-title" tabindex="-1">
-  <p id="note-conflict-title">${t("Somebody else has changed the same lines, so your text is not saved yet.")}</p>
+/** Names the note's last writer, if the note is known as the conflict has it. @param {RoomNote} model */
+const conflictTitle = ({ note, conflict }) => note?.User && note.Text === conflict?.current
+  ? t("{name} has changed the note, and some lines conflict with yours. Your text is not saved yet.", { name: shownName(note.User) })
+  : t("Somebody else has changed the same lines, so your text is not saved yet.");
+
+/** @param {import("./room-note.js").Conflict} conflict @param {string} title */
+const conflictView = (conflict, title) => html`<div id="note-conflict" role="group" aria-labelledby="note-conflict-title" tabindex="-1">
+  <p id="note-conflict-title">${title}</p>
   <dl>${versionView(t("Now in the note"), conflict.their_lines)}${versionView(t("Your version"), conflict.your_lines)}</dl>
 </div>`;
 
@@ -57,7 +62,7 @@ export function editorView(model, text, { save, cancel }) {
       placeholder=${t("A status, a checklist or links for everyone in this room")} .value=${text}
       @input=${(/** @type {any} */ { target }) => model.type(target.value)} @keydown=${onKey}></textarea>
     <p class="note" id="note-hint" role="status">${hint(model)}</p>
-    ${conflict && conflictView(conflict)}
+    ${conflict && conflictView(conflict, conflictTitle(model))}
     <div class="note-buttons">
       ${conflict ? choices : button("note-save", "yes", t("Save"), () => save())}
       ${button("note-cancel", "", t("Cancel"), cancel)}
