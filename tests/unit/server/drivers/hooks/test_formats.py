@@ -251,7 +251,24 @@ def test_group_shows_its_critical_alerts_first_and_what_all_say_once() -> None:
     notes = {"summary": "Disk full"}
     alerts = [{"labels": {"severity": each}, "annotations": notes} for each in (*["warning"] * 20, "critical")]
     lines = group_of(*alerts, commonLabels={}, commonAnnotations=notes).split("\n")
-    assert lines[1:4] == ["> Disk full", "> 🔴 severity: critical", "> 🔴 severity: warning"]
+    assert lines[1:4] == ["> Disk full", "> 🔴 severity: critical", "> 🟠 severity: warning"]
+
+
+@pytest.mark.parametrize(
+    ("severities", "members", "dot"),
+    [
+        (["Warning", "info", "none"], {}, "🟠"),
+        (["warning", "error"], {}, "🔴"),
+        (["warning", ""], {}, "🔴"),
+        (["warning"], {"truncatedAlerts": 1, "commonLabels": {}}, "🔴"),
+        (["warning"], {"truncatedAlerts": 1, "commonLabels": {"severity": "warning"}}, "🟠"),
+    ],
+)
+def test_group_is_orange_if_nothing_worse_than_a_warning_may_fire(
+    severities: list[str], members: dict[str, Any], dot: str
+) -> None:
+    over = {"status": "resolved", "labels": {"severity": "critical"}}
+    assert group_of(over, *({"labels": {"severity": each}} for each in severities), **members).startswith(f"> {dot}")
 
 
 def test_long_alerts_leave_room_for_the_labels_of_their_group() -> None:

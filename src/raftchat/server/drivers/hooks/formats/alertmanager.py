@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import heapq
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from raftchat.server.drivers.hooks.formats.cards import (
     GREEN,
     NO_DOT,
+    ORANGE,
     RED,
     Rendered,
     at,
@@ -73,7 +74,7 @@ def render(headers: Mapping[str, str], payload: Part) -> Rendered:
         headline = "Resolved" if _is_resolved(payload) else "Firing"
     elif truncated:
         headline = joined((headline, f"{truncated} unknown"), ", ")
-    dot = (NO_DOT if truncated else GREEN) if _is_resolved(payload) else RED
+    dot = _group_dot(payload, alerts, truncated)
 
     labels = _named(payload.get("commonLabels"))
     annotations = _named(payload.get("commonAnnotations")) if len(alerts) > 1 else {}
@@ -83,7 +84,7 @@ def render(headers: Mapping[str, str], payload: Part) -> Rendered:
         if sum(len(line.encode()) for line in lines) > _ALERTS_SIZE_MAX_BYTES:
             break
         line = _line(alert, labels, annotations)
-        lines.append(_dotted(GREEN if _is_resolved(alert) else RED, line, always=len(alerts) + truncated > 1))
+        lines.append(_dotted(_dot(alert), line, always=len(alerts) + truncated > 1))
         shown += 1
     lines.append(more(len(alerts) - shown + truncated))
 
@@ -106,6 +107,19 @@ def _is_resolved(part: Part) -> bool:
 
 def _urgency(alert: Part) -> tuple[bool, int]:
     return _is_resolved(alert), _URGENCY.get(string_of(at(alert, "labels.severity")).lower(), _UNKNOWN_URGENCY)
+
+
+def _dot(alert: Part) -> str:
+    is_resolved, urgency = _urgency(alert)
+    return GREEN if is_resolved else ORANGE if urgency >= _URGENCY["warning"] else RED
+
+
+def _group_dot(payload: Part, alerts: Sequence[Part], truncated: int) -> str:
+    """Return the dot of the worst alert. Of those that were left out, only the common labels are known."""
+    if _is_resolved(payload):
+        return NO_DOT if truncated else GREEN
+    left_out = [{"labels": payload.get("commonLabels")}] if truncated else []
+    return ORANGE if {*map(_dot, (*alerts, *left_out))} - {GREEN} == {ORANGE} else RED
 
 
 def _named(value: Any, without: Mapping[str, Any] = {}) -> Part:
