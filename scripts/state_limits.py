@@ -80,7 +80,10 @@ REFUSING = {
         "half hours in which one person is rung in 12 hours of quiet times, and as many outside them; further urgent"
         " messages arrive as usual ones"
     ),
-    "urgent.limits.OWN_SPELLS_MAX": "such half hours that one person begins, or all programs together",
+    "urgent.limits.OWN_SPELLS_MAX": (
+        "such half hours that one account and its programs begin; the hooks of administrators together have as many,"
+        " whatever others have sent"
+    ),
     "urgent.alerts.ALERTS_MAX": "critical alerts of one request to a hook that can ring",
     "addresses.ALLOWED_MAX": "addresses that outgoing hooks may call",
 }

@@ -26,8 +26,8 @@ REACH_MAX = 20
 SPELLS_MAX = 4
 OWN_SPELLS_MAX = 3
 """Below `SPELLS_MAX`, so that nobody can use up the night of the person on call."""
-PROGRAMS = 0
-"""In place of a writer's ID. All programs count as one writer, since one fault can set off many of them."""
+MONITORS = 0
+"""In place of a writer's ID. All hooks of administrators count as one writer, since one fault can set off many."""
 
 
 class Sent(NamedTuple):
@@ -58,7 +58,7 @@ class Spell(NamedTuple):
 
     begun_ms: Natural
     writer: Natural
-    """The ID of the account whose message began it, or `PROGRAMS`."""
+    """The ID of the account whose message began it, or `MONITORS`."""
     is_quiet: bool
     """It began in a quiet time. These are counted apart, so that a busy day does not use up the night."""
 
@@ -68,6 +68,9 @@ def is_in_spell(spells: Sequence[Spell], time_ms: float) -> bool:
 
 
 def may_begin(spells: Collection[Spell], writer: int, time_ms: float, *, is_quiet: bool) -> bool:
-    """Whether the writer's message may begin another spell for the person who has had these."""
+    """Whether the writer's message may begin another spell for the person who has had these.
+
+    Only their own spells count for `MONITORS`, so that nobody can silence the team's alarms by writing first.
+    """
     writers = [each.writer for each in spells if each.is_quiet == is_quiet and time_ms < each.begun_ms + NIGHT_MS]
-    return len(writers) < SPELLS_MAX and writers.count(writer) < OWN_SPELLS_MAX
+    return (writer == MONITORS or len(writers) < SPELLS_MAX) and writers.count(writer) < OWN_SPELLS_MAX

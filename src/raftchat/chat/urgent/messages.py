@@ -39,7 +39,7 @@ from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import MarkedBack
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.urgent import limits
-from raftchat.chat.urgent.limits import GAP_MS, NIGHT_MS, PEOPLE_MAX, PROGRAMS, REPEAT_MS, RINGING_MS, Sent, Spell
+from raftchat.chat.urgent.limits import GAP_MS, MONITORS, NIGHT_MS, PEOPLE_MAX, REPEAT_MS, RINGING_MS, Sent, Spell
 from raftchat.chat.values import Natural, Positive, Value
 
 if TYPE_CHECKING:
@@ -85,12 +85,17 @@ class Origin(NamedTuple):
         people = (state.accounts.by_id[id] for id in sorted(named - {self.account}))
         return [each.id for each in people if not (each.is_bot or each.disabled) and state.may_read(each.id, key)]
 
-    def sent(self, state: ChatState, key: bytes, people: Iterable[int], time_ms: int) -> Sent:
+    def counted_for(self, state: ChatState) -> int:
+        """Return the account whose limits the message uses up, or `MONITORS` for an administrator's hook."""
         if self.hook is None:
-            return Sent(time_ms, self.account, key.decode(), tuple(people))
-        if state.accounts.may_administer(self.hook.by) or self.hook.by not in state.accounts.by_id:
+            return self.account
+        is_members = self.hook.by in state.accounts.by_id and not state.accounts.may_administer(self.hook.by)
+        return self.hook.by if is_members else MONITORS
+
+    def sent(self, state: ChatState, key: bytes, people: Iterable[int], time_ms: int) -> Sent:
+        if self.hook is not None and self.counted_for(state) == MONITORS:
             return Sent(time_ms, self.hook.id, key.decode(), ())
-        return Sent(time_ms, self.hook.by, key.decode(), tuple(people))
+        return Sent(time_ms, self.counted_for(state), key.decode(), tuple(people))
 
 
 def _named(state: ChatState, key: bytes, members: Members) -> set[int]:
@@ -120,6 +125,8 @@ class UrgentMessage(Struct, array_like=True):
     writer: Natural
     """The ID of an account. 0: a hook."""
     is_program: bool
+    counted_for: Natural
+    """The writer whose spells it begins: an account, also for its hooks, or `MONITORS`."""
     thread: Natural
     is_thread_only: bool
     may_ring: bool
@@ -209,7 +216,7 @@ class UrgentMessages(Part):
         return message.reaches(state, account)
 
     def is_within_limit(self, account: int, writer: int, time_ms: float, *, is_quiet: bool) -> bool:
-        """Whether the account may be rung for this writer, or for `PROGRAMS`, as far as its spells go."""
+        """Whether the account may be rung for this writer, or for `MONITORS`, as far as its spells go."""
         spells = self.rung[account].spells if account in self.rung else []
         return limits.is_in_spell(spells, time_ms) or limits.may_begin(spells, writer, time_ms, is_quiet=is_quiet)
 
@@ -225,7 +232,7 @@ class UrgentMessages(Part):
             for each in self.recent(time_ms)
             if (person := each.addressee(account))
             and each.waits_for(state, account, time_ms)
-            and self.is_within_limit(account, spell_writer(each), time_ms, is_quiet=is_quiet)
+            and self.is_within_limit(account, each.counted_for, time_ms, is_quiet=is_quiet)
         ]
         return self.by_id[min(waiting)[1]] if waiting else None
 
@@ -250,7 +257,7 @@ class UrgentMessages(Part):
             self.sent = [*(each for each in self.sent if entry.time_ms < each.time_ms + NIGHT_MS), new][-_SENT_MAX:]
         thread = max(0, members.get("Thread", 0))
         self.by_id[entry.index] = UrgentMessage(
-            *(entry.index, new.room, entry.time_ms, origin.account, origin.is_program),
+            *(entry.index, new.room, entry.time_ms, origin.account, origin.is_program, origin.counted_for(state)),
             *(thread, "ThreadOnly" in members, may_ring, [Addressee(id) for id in people]),
         )
         if len(self.by_id) > KEPT_MAX:
@@ -266,7 +273,7 @@ class UrgentMessages(Part):
             earlier = self.rung[account].spells if account in self.rung else []
             spells = [each for each in earlier if now_ms < each.begun_ms + NIGHT_MS]
             if not limits.is_in_spell(spells, now_ms):
-                spells.append(Spell(now_ms, spell_writer(message), is_quiet))
+                spells.append(Spell(now_ms, message.counted_for, is_quiet))
             self.rung[account] = Rung(entry.index, message.id, now_ms, spells)
             for person in message.people:
                 person.rings += person.account == account
@@ -344,11 +351,6 @@ class UrgentMessages(Part):
         self.sent = convert(value["Sent"], list[Sent])
         if any(each.account not in state.accounts.by_id for one in self.by_id.values() for each in one.people):
             raise ValueError("not a chat state: an urgent message is for an unknown account")
-
-
-def spell_writer(message: UrgentMessage) -> int:
-    """Return the writer for whom a spell that the message begins is counted."""
-    return PROGRAMS if message.is_program else message.writer
 
 
 def _origin_of(state: ChatState, entry: Entry, members: Members) -> Origin | None:

@@ -233,8 +233,8 @@ def test_nobody_is_rung_all_night_by_many_messages_or_several_accounts(night: Ni
     assert rings(night.zoe), "the first ring is twelve hours ago"
 
 
-def test_programs_share_one_limit_and_a_busy_day_leaves_the_night_its_own(night: Night) -> None:
-    programs = [night.session(name, SessionKind.API) for name in ("zoe", "bob")] * 2
+def test_api_token_shares_its_owners_limit_and_a_busy_day_leaves_the_night_its_own(night: Night) -> None:
+    programs = [night.session("zoe", SessionKind.API), night.zoe] * 2
 
     def ringing() -> list[bool]:
         return [night.ring_after(31) is None and night.urgent(each) == night.ring_after() for each in programs]

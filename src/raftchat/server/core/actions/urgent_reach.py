@@ -7,7 +7,6 @@ from typing import Literal
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.rule import is_quiet
 from raftchat.chat.messages.message import Members
-from raftchat.chat.urgent.limits import PROGRAMS
 from raftchat.chat.urgent.messages import Addressee, UrgentMessage, refuses
 from raftchat.server.core.actions.urgent import origin_of
 from raftchat.server.core.feeds.urgent import UrgentFeed
@@ -26,12 +25,12 @@ MEANINGS: dict[Reach, str] = {
 
 
 def obstacle(services: Services, account: int, writer: int, *, is_program: bool) -> Obstacle | None:
-    """Return why a new urgent message of this writer would not ring the account, or None."""
+    """Return why a new urgent message of this writer would not ring the account, or None. See `Origin.counted_for`."""
     state, now_ms = services.replica.state, services.replica.log_time_ms
     if refuses(state, account, is_program=is_program):
         return "refuses"
     quiet = is_quiet(state, account, services.time_ms())
-    if not state.urgent.is_within_limit(account, PROGRAMS if is_program else writer, now_ms, is_quiet=quiet):
+    if not state.urgent.is_within_limit(account, writer, now_ms, is_quiet=quiet):
         return "limit"
     devices = state.push.of.get(account, ()) if state.push.is_on else ()
     # A device whose last push failed may well miss this one too.
@@ -44,7 +43,7 @@ def reach_of(services: Services, message: UrgentMessage, person: Addressee) -> R
         return "seen"
     if not message.may_ring:
         return "limit"
-    found = obstacle(services, person.account, message.writer, is_program=message.is_program)
+    found = obstacle(services, person.account, message.counted_for, is_program=message.is_program)
     if services.replica.log_time_ms < message.ends_ms:
         return found or "ringing"
     if found in (None, "limit"):  # The limit may have begun or ended since.
@@ -60,5 +59,5 @@ def not_rung(services: Services, session: Session | None, room: bytes, members: 
     return {
         state.accounts.by_id[account].name: found
         for account in origin.addressees(state, room, members)
-        if (found := obstacle(services, account, origin.account, is_program=origin.is_program))
+        if (found := obstacle(services, account, origin.counted_for(state), is_program=origin.is_program))
     }

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from raftchat.chat.accounts.account_commands import Role, set_role
+from raftchat.chat.accounts.accounts import SessionKind
 from raftchat.chat.team.groups import set_group
 from raftchat.chat.urgent.limits import PEOPLE_MAX
 from tests.support.command_line import invoke
@@ -89,6 +90,19 @@ def test_room_sees_that_a_fourth_alert_rings_nobody_and_it_rings_once_the_limit_
     night.ring_after(2 * 60)
     assert send(night, hook, alert("Database"))["ID"] == night.ring_after()
     assert night.states(fourth, night.bob) == {"yan": "limit"}, "it never rang"
+
+
+def test_members_and_their_programs_cannot_use_up_the_night_of_an_administrators_hook(night: Night) -> None:
+    hook = new_hook(night)
+    night.commit(set_role(night.account("zoe"), Role.ADMIN, ADMIN))
+    for token in [night.session("bob", SessionKind.API)] * 3 + [night.session("eve")]:
+        assert night.urgent(token) == night.ring_after()
+        night.ring_after(31)
+    rang = []
+    for name in ("Site", "Disk", "Mail", "Database"):
+        rang.append(send(night, hook, alert(name))["ID"] == night.ring_after())
+        night.ring_after(31)
+    assert rang == [True, True, True, False]
 
 
 def test_hooks_count_for_their_creator_unless_that_is_an_administrator(night: Night) -> None:
