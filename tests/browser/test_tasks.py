@@ -278,6 +278,7 @@ def test_the_inbox_says_that_a_reply_has_reopened_a_task(new_context: NewContext
     page.goto(f"{node.url}/#//inbox")
     ben.say("it still burns", ReplyTo=asked, ThreadOnly=True)
     expect(page.locator("#inbox .why")).to_have_text("Task reopened")
+    assert page.locator("#inbox h2 a > span").evaluate("name => name.scrollWidth <= name.clientWidth")
     photograph(page, "task-reopened")
     looks_right(page)
 

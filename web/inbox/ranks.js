@@ -24,7 +24,7 @@ const RANKS = [
   },
   {
     holds: ({ TaskReopened }) => TaskReopened,
-    sign: { icon: "task", tone: "personal", isWritten: true, text: t("Task reopened") },
+    sign: { icon: "box", tone: "personal", isWritten: true, text: t("Task reopened") },
   },
   {
     holds: isOwnTask,
