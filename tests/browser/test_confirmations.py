@@ -28,7 +28,7 @@ def test_writer_sees_who_is_missing_as_it_changes_and_reminds_them_once(page, no
     expect(page.locator("#missing-note")).to_contain_text("They were reminded at")
     expect(page.locator("#missing-dialog .bad")).to_have_count(0)
     cy = token_of(node, "Cy")
-    assert len(wait_for("Cy is reminded", lambda: ask(node, cy, "GET", "/me/inbox"))) == 1
+    assert len(wait_for("Cy is reminded", lambda: ask(node, cy, "GET", "/me/inbox?personal=true"))) == 1
     page.keyboard.press("Escape")
     bob.do("DELETE", confirmation)
     expect(page.locator("#log .confirmation > *")).to_have_text(["0 confirmations", "2 missing"])

@@ -37,7 +37,7 @@ export function mountConfirm(app) {
 
   slots.composerMenu.add({ name: "confirm", label: t("Ask to confirm"), icon: "check", canBeScheduled: true }, 30);
   slots.composerParts.add(({ options }) => ({
-    view: () => options.has("confirm") && html`<p class="confirm-hint">${t("Everybody in this room is asked to confirm. The message cannot be edited later.")}</p>`,
+    view: () => options.has("confirm") && html`<p class="confirm-hint">${t("Everybody in this room is notified and asked to confirm. The message cannot be edited later.")}</p>`,
   }));
   slots.shownReactions.add(({ Confirm }, emoji) => Confirm && emoji === CONFIRMED);
   slots.liveMessages.add((message, room) => {

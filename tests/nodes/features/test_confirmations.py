@@ -16,7 +16,7 @@ def test_each_missing_person_is_reminded_once_although_the_leader_fails(three_no
     writer, *readers = (account(leader, f"person{number}") for number in range(PEOPLE))
 
     def reminders(token):
-        return [item["Post"]["Reminder"]["ID"] for item in ask(survivor, token, "GET", "/me/inbox")]
+        return [item["Post"]["Reminder"]["ID"] for item in ask(survivor, token, "GET", "/me/inbox?personal=true")]
 
     with SyncClient([survivor.url, other.url], token=writer) as chat:
         id = chat.post("general", "Lock the door", confirm=True).id

@@ -78,7 +78,14 @@ def _keeps_unread(state: ChatState, session: Session | None, room: bytes, reply:
 
 
 def mention_members(services: Services, session: Session | None, room: bytes, draft: Draft) -> Members:
-    """Return `Mentions`, if the draft can have any."""
+    """Return `Mentions`, if the draft can have any. A request to confirm asks everybody, and so mentions `all`."""
+    members = _mentions_in_text(services, session, room, draft)
+    if draft.members.get("Confirm") and room not in services.replica.state.directs.people:
+        return {"Mentions": list(dict.fromkeys([*members.get("Mentions", ()), "all"]))}
+    return members
+
+
+def _mentions_in_text(services: Services, session: Session | None, room: bytes, draft: Draft) -> Members:
     text = draft.text if draft.mentioning is None else draft.mentioning
     # A longer text is about to be refused.
     if not may_mention(text) or len(text) > services.config.message_size_max_bytes:

@@ -36,7 +36,8 @@ def posted_schemas() -> dict[str, Json]:
         },
         "Files": GIVEN_FILES,
         "Confirm": {
-            "description": "`true`: it asks the people in the room to confirm it, and cannot be edited. For accounts."
+            "description": "`true`: it asks the people in the room to confirm it, notifies them as `@all` does, and"
+            " cannot be edited. For accounts."
         },
         "LinkPreview": {
             "description": "A `Token` from `POST /me/link-previews`. Left out if it is stale or another account's, or"
@@ -70,6 +71,7 @@ def _context_schemas() -> dict[str, Json]:
         "`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case, outside"
         f" code, links, quotes and paths. `@channel` and `@everyone` are `all`. The first {MENTIONS_MAX} `@` count."
         f" A group adds its people, up to {MENTIONS_MAX_BYTES // 1024} KiB of names."
+        " `Confirm` adds `all`, except in a direct room."
     )
     return {
         "EditedAt": api.TIME | {"description": "Only of a message that was edited: the time of the last edit."},
