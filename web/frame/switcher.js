@@ -1,4 +1,4 @@
-// Ctrl+K: one field that finds rooms, people and messages. It also lists the user's mentions.
+// Ctrl+K: one field that finds rooms, people, pages and messages. It also lists the user's mentions.
 
 import { slots } from "../slots.js";
 import { Finder, HERE, MENTIONS } from "../state/finder.js";
@@ -12,6 +12,7 @@ import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { asCommand, chipText, termOf, unfinishedFilter } from "./chips.js";
 import { firstGroups, messageOption, personOption, roomOptions } from "./found.js";
+import { pageOptions } from "./found-pages.js";
 import { resultCount, SEARCH_HELP, suggestionView } from "./found-text.js";
 import { addDialog, goTo, roomIcon, roomSearch } from "./parts.js";
 import { roomOf } from "./rooms.js";
@@ -118,11 +119,11 @@ export class Switcher {
   async #enter() {
     const { store, session } = this.#app;
     const [option, text] = [this.#options[this.#selected], this.#text];
-    if (option && (!this.#finder.busy || this.#picked || /^(room|chip)/.test(option.key))) return this.#choose(option);
+    if (option && (!this.#finder.busy || this.#picked || option.isExact || /^(room|chip)/.test(option.key))) return this.#choose(option);
     const [name] = await Promise.all([session.named(text), this.#finder.finish()]);
     if (!this.#dialog.open || text !== this.#text) return;
     if (!this.#chips.length && (store.rooms.has(name) || name === store.room)) this.#choose({ run: () => goTo(store, name) });
-    else if (this.#options[0]?.key.startsWith("person")) this.#choose(this.#options[0]);
+    else if (/^(person|page)/.test(this.#options[0]?.key)) this.#choose(this.#options[0]);
     else if (this.#options[0]?.kind === "all") this.#choose(this.#options[0]);
   }
 
@@ -174,6 +175,7 @@ export class Switcher {
     if (!this.#text && !this.#chips.length) return firstGroups(this.#app);
     const { people: names, results, next } = this.#finder;
     const rooms = this.#chips.length ? [] : roomOptions(this.#app, this.#text);
+    const pages = this.#chips.length ? [] : pageOptions(this.#app, this.#text);
     const isNew = (name) => !rooms.some(({ partner }) => partner === name);
     const more = { key: "more", kind: "more", view: t("Show older messages"), run: () => this.#more() };
     const messages = [...results.map((result) => messageOption(this.#app, result)), ...(next ? [more] : [])];
@@ -182,8 +184,10 @@ export class Switcher {
     if (showAll && messages.length) messages.unshift({ key: "all", kind: "all", view, run: () => showAll({ text: this.#text, chips: this.#chips }) });
     return [
       [this.#unfinished?.isRoom ? t("Search by room") : t("Search by person"), this.#unfinished?.offers.map((offer) => this.#chipOption(offer)) ?? []],
+      [t("Sidebar"), pages.filter(({ isExact }) => isExact)],
       [t("Rooms"), rooms],
       [t("People"), names.filter(isNew).map((name) => personOption(this.#app, name))],
+      [t("Sidebar"), pages.filter(({ isExact }) => !isExact)],
       [this.#text.trim() === MENTIONS ? t("Mentions") : t("Messages"), messages],
     ];
   }
