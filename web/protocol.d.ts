@@ -2368,6 +2368,7 @@ export type UnreadRoom = {
   DoneID: number;
   UpTo: number;
   Personal: Message[];
+  ByName: number[];
   Threads: ActiveThread[];
   MoreThreads: number;
   Latest: Message[];

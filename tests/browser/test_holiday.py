@@ -8,6 +8,7 @@ from playwright.sync_api import BrowserContext, Locator, expect
 from raftchat.client import SyncClient
 from tests.browser.looks import assert_accessible, looks_right
 from tests.browser.messages import as_ada
+from tests.browser.unread import unread
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, open_room
 from tests.support.nodes.cluster import Node
@@ -131,6 +132,105 @@ def test_thumb_clears_rooms_by_swipe_or_button(new_context: NewContext, node: No
     expect(page.get_by_text("No unread rooms")).to_be_visible()
     expect(page.locator("#inbox-note")).to_contain_text("3 rooms were marked as read.")
     assert holiday.unread() == {}
+
+
+@pytest.mark.parametrize("place", ["room", "busy room", "direct", "thread"])
+@pytest.mark.sampled(2)
+def test_done_passes_no_request_that_the_row_did_not_show(new_context: NewContext, node: Node, place: str) -> None:
+    holiday = Holiday(new_context(), node)
+    room = holiday.bob("POST", "/direct", Users=["Ada"]).json()["Name"] if place == "direct" else "deals"
+    reply = {"ReplyTo": holiday.say(room, "Who signs?"), "ThreadOnly": True} if place == "thread" else {}
+    if place == "busy room":
+        holiday.say(room, "by the way")
+    asked = [holiday.say(room, f"@Ada request {n}", **reply) for n in range(7)]
+    before = holiday.unread()
+
+    def wait_until_left(ids: list[int]) -> None:
+        wait_for("the requests", lambda: sorted(set(unread(holiday.ada)) & set(asked)) == ids)
+
+    open_page(holiday.page, "inbox")
+    row = holiday.rows.filter(has_text="request")
+    lines, texts = row.locator(".line .lead"), [f"Bob @Ada request {n}" for n in range(7)]
+    expect(lines).to_have_text(texts[:5])
+    expect(row).to_contain_text("2 more messages for you are waiting.")
+    assert_accessible(holiday.page)
+    row.locator("h2 a").press("e")
+    expect(lines).to_have_text(texts[5:])
+    wait_until_left(asked[5:])
+    holiday.press("e")
+    wait_until_left([])
+    wait_for("only chatter keeps it unread", lambda: (room in holiday.unread()) == (place in ("busy room", "thread")))
+    holiday.press("z")
+    wait_until_left(asked[5:])
+    expect(lines).to_have_text(texts[5:])
+    holiday.press("z")
+    expect(lines).to_have_text(texts[:5])
+    wait_until_left(asked)
+    wait_for("all is as before", lambda: holiday.unread() == before)
+
+
+@pytest.mark.sampled(group="short")
+def test_open_row_lists_the_requests_that_it_folds(new_context: NewContext, node: Node) -> None:
+    holiday = Holiday(new_context(), node)
+    holiday.ada("POST", "/me/read")
+    asked = [holiday.say("deals", f"@Ada request {n}") for n in range(15)]
+    open_page(holiday.page, "inbox")
+    expect(holiday.rows.locator(".line")).to_have_count(5)
+    holiday.rows.get_by_role("button", name="Done").click()
+    expect(holiday.rows.locator(".line .lead")).to_have_text(["Bob @Ada request 5", "Bob @Ada request 6"])
+    wait_for("five are done", lambda: unread(holiday.ada) == asked[:4:-1])
+    holiday.rows.get_by_role("button", name="Show 7 earlier messages").click()
+    expect(holiday.rows.locator(".line")).to_have_count(0)
+
+
+@pytest.mark.sampled(group="short")
+def test_direct_rooms_chatter_is_counted_and_done_in_one_step(new_context: NewContext, node: Node) -> None:
+    holiday = Holiday(new_context(), node)
+    direct = holiday.bob("POST", "/direct", Users=["Ada"]).json()["Name"]
+    for n in range(9):
+        holiday.say(direct, f"chatter {n}")
+    open_page(holiday.page, "inbox")
+    row = holiday.rows.filter(has_text="chatter")
+    expect(row.locator(".peek")).to_have_text("chatter 8 and 8 more messages")
+    row.get_by_role("button", name="Done").click()
+    wait_for("it is read", lambda: direct not in holiday.unread())
+
+
+@pytest.mark.sampled(group="short")
+@pytest.mark.parametrize("view", ["unread", "rooms"])
+def test_request_is_confirmed_in_its_line_if_that_has_all_of_it(new_context: NewContext, node: Node, view: str) -> None:
+    holiday = Holiday(new_context(), node)
+    holiday.say("legal", "Mind this. " * 30 + "Lock the door", Confirm=True)
+    holiday.say("ops", "Small print. " * 50, Confirm=True)
+    for n in range(3):
+        holiday.say("legal", f"chatter {n}")
+    open_page(holiday.page, "inbox")
+    holiday.page.click(f"#inbox-{view}")
+    long = holiday.page.locator(".message-line", has_text="Small print")
+    expect(long.get_by_role("link", name="Read and confirm")).to_be_visible()
+    expect(long.get_by_role("button")).to_have_count(0)
+    line = holiday.page.locator(".message-line", has_text="Lock the door")
+    expect(line.get_by_role("link", name="asks you to confirm")).to_be_visible()
+    line.get_by_role("button", name="Confirm").press("Enter")
+    expect(line.get_by_role("button", name="You confirmed")).to_be_focused()
+    assert node.history("legal")[2]["Reactions"][0]["Users"] == ["Ada"]
+    looks_right(holiday.page)
+
+
+@pytest.mark.sampled(group="short")
+def test_search_dialog_leads_to_the_sidebars_pages_unless_a_room_has_that_name(
+    new_context: NewContext, node: Node
+) -> None:
+    holiday = Holiday(new_context(), node)
+    page = holiday.page
+    for room in ("inbox-zero", "people"):
+        holiday.say(room, "@Ada hello")
+        expect(page.locator(f'[data-room="{room}"]')).to_be_visible()
+    for typed, address in ("Inbox", "#//inbox"), ("tas", "#//tasks"), ("later", "#//later"), ("people", "#/people"):
+        holiday.press("Control+k")
+        page.fill("#switcher-name", typed)
+        holiday.press("Enter")
+        page.wait_for_url(f"**/{address}")
 
 
 @pytest.mark.sampled(group="short")

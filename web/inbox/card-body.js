@@ -29,12 +29,13 @@ const TOPICS = ["saved", "threads", "ephemeral", "rows", "linked", "people", "pr
  * @property {boolean} isAnswered
  * @property {number} lastItemID
  * @property {number} [firstNewID] Where the new messages begin, if no items tell it.
- * @typedef {Pick<import("./card.js").Host, "isComplete" | "say"> & { answered(last: number): unknown }} Host
+ * @typedef {Pick<import("./card.js").Host, "isComplete" | "say"> & { answered(last: number): unknown, folded?(): void }} Host
  */
 
 export class CardBody {
   root = element("div", { className: "opened" });
   lastShownID = 0; // the stream brings a message before it is listed as an item
+  lastFoldedID = 0;
   #app;
   #card;
   #host;
@@ -147,6 +148,9 @@ export class CardBody {
     for (const link of shown.flatMap(linksOf)) this.#app.linked.want(link);
     this.#onScreen.disconnect();
     for (const row of this.#log.querySelectorAll(".message[data-id]")) this.#onScreen.observe(row);
+    const foldedBefore = this.lastFoldedID;
+    this.lastFoldedID = all.at(-shown.length - 1)?.ID ?? 0;
+    if (this.lastFoldedID !== foldedBefore) this.#host.folded?.();
     this.#noteSeen([]);
   }
 

@@ -1,17 +1,19 @@
 // One conversation of the inbox: a row with its most urgent message and "Done". Only an open one costs a request.
+// What asks the user stands in lines of its own, five at a time, and "Done" ends before the first that has no line.
 
 import { roomIcon } from "../frame/parts.js";
 import { newText, partnerOf, roomOf, titleOf } from "../frame/rooms.js";
 import { spokenOnly } from "../room/conversation.js";
 import { linksOf, lossOf } from "../room/linked.js";
 import { isDirect } from "../state/room-settings.js";
-import { t, tx } from "../text/i18n.js";
+import { sentences, t, tn, tx } from "../text/i18n.js";
 import { element, permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
-import { html, render } from "../ui/render.js";
+import { html, keyed, render } from "../ui/render.js";
 import { CardBody } from "./card-body.js";
 import { doneButton, lineView, questionView, signView, timeView } from "./lines.js";
-import { leadOf } from "./ranks.js";
+import { messageLine } from "./message-line.js";
+import { leadOf, requestsOf, signOf } from "./ranks.js";
 
 const LOOKED_AT = 50; // messages
 
@@ -30,6 +32,9 @@ const LOOKED_AT = 50; // messages
 
 let cardCount = 0;
 
+/** @param {number} count */
+const waitingText = (count) => tn("{count} more message for you is waiting.", "{count} more messages for you are waiting.", count);
+
 export class Card {
   root = element("li", { className: "conversation" });
   isAnswered = false;
@@ -39,6 +44,7 @@ export class Card {
   #host;
   /** @type {CardBody | null} Null while it is closed. */
   #body = null;
+  #lastRequestID = 0; // of those that have a line, while more are waiting
 
   /** @param {import("../app.js").App} app @param {Conversation} conversation @param {Host} host @param {boolean} isOpen */
   constructor(app, conversation, host, isOpen) {
@@ -67,7 +73,7 @@ export class Card {
 
   /** @returns {CardBody} */
   #newBody() {
-    return new CardBody(this.#app, this, { ...this.#host, answered: (last) => this.#host.answered(this, last) });
+    return new CardBody(this.#app, this, { ...this.#host, answered: (last) => this.#host.answered(this, last), folded: () => this.#draw() });
   }
 
   #toggle() {
@@ -84,22 +90,25 @@ export class Card {
   async finish(last = this.lastShownID) {
     const [{ store, inbox, threads }, { room, thread }, items] = [this.#app, this.conversation, this.unread.filter(({ Post }) => Post.ID <= last)];
     const { unread, some, doneID } = roomOf(store, room);
+    const { requests, waiting } = requestsOf(this.unread.filter(({ Post }) => Post.ID > last), store.name);
+    const rest = requests.length > 0 && waitingText(requests.length + waiting);
     // The room's new record may come later than an answer. The items may have been read again meanwhile.
+    const doneBefore = Math.max(doneID, this.conversation.items.findLast(({ Post }) => !Post.Thread && Post.ID < items[0]?.Post.ID)?.Post.ID ?? 0);
     const ids = new Set(items.map(({ Post }) => Post.ID));
     const show = (/** @type {boolean} */ Read) => {
       for (const item of this.conversation.items) if (ids.has(item.Post.ID)) item.Read = Read;
     };
-    if (this.isWhole || (unread <= items.length && !some && !(await this.#hasUnseenReplies(last)))) {
+    if (this.isWhole || (unread <= this.unread.length && !some && !(await this.#hasUnseenReplies(last)))) {
       // An undo must also bring back the replies that are not loaded.
       const readID = thread && this.#mayHaveMore ? await threads.start(room, thread) : null;
       const undo = this.#markRead(last, readID);
-      return { text: t("Marked as read."), undo: undo && (() => undo().then(() => show(false))) };
+      return { text: sentences(t("Marked as read."), rest || ""), undo: undo && (() => undo().then(() => show(false))) };
     }
-    const text = t("Done. The room stays unread.");
+    const text = sentences(t("Done. The room stays unread."), rest || "");
     if (!items.length) return { text };
     await inbox.markDone(room, last);
     show(true);
-    return { text, undo: () => inbox.markDone(room, doneID).then(() => show(false)) };
+    return { text, undo: () => inbox.markDone(room, doneBefore).then(() => show(false)) };
   }
 
   /**
@@ -148,8 +157,12 @@ export class Card {
     return roomOf(this.#app.store, room)[this.isWhole ? "unread" : "mentions"] > this.unread.length;
   }
 
+  get staysWhenDone() {
+    return this.#lastRequestID > 0;
+  }
+
   get lastShownID() {
-    return this.#body?.lastShownID ?? this.lastItemID;
+    return this.#lastRequestID || (this.#body?.lastShownID ?? this.lastItemID);
   }
 
   get lastItemID() {
@@ -166,17 +179,33 @@ export class Card {
     return thread > 0 || isDirect(room, roomOf(this.#app.store, room));
   }
 
+  /** The items that get a line below the heading, and how many requests wait behind them. @param {Item} lead */
+  #linesFor(lead) {
+    const body = this.#body;
+    const { requests, waiting } = requestsOf(this.unread.filter(({ Post }) => !body || Post.ID <= body.lastFoldedID), this.#app.store.name);
+    if (body || waiting) return { lines: requests, waiting };
+    const fitsHeading = requests.every((each) => each === lead && !each.Post.Confirm);
+    return { lines: fitsHeading ? [] : this.unread.filter((each) => each === lead || requests.includes(each)), waiting };
+  }
+
   #draw() {
     const { store } = this.#app;
     const [{ room, thread }, unread] = [this.conversation, this.unread];
     const title = html`<bdi>${titleOf(store, room)}</bdi>`;
-    const { lead: { Post } = this.#lastItem, sign } = leadOf(unread, store.name);
+    const { lead = this.#lastItem, sign } = leadOf(unread, store.name);
+    const [{ Post }, { lines, waiting }] = [lead, this.#linesFor(lead)];
+    this.#lastRequestID = waiting && lines[lines.length - 1].Post.ID;
+    const row = { app: this.#app, room, id: this.id, draw: () => this.#draw() };
+    const isChatter = !this.#body && !waiting && !this.#mayHaveMore && lead.Reason !== "reply" && isDirect(room, roomOf(store, room));
+    const moreCount = isChatter ? unread.length - (lines.length || 1) : 0;
+    const more = moreCount > 0 && tn("and {count} more message", "and {count} more messages", moreCount);
     const question = !this.#body && this.#host.questionOf(Post.Thread ?? 0);
     if (Post.Reminder) this.#app.linked.want(linksOf(Post)[0]);
     const loss = !this.#body && lossOf(Post, this.#app);
     const isByPartner = partnerOf(store, roomOf(store, room)) === Post.User;
     this.root.classList.toggle("is-open", this.#body !== null);
     this.root.classList.toggle("has-unread", unread.length > 0);
+    this.root.classList.toggle("has-lines", lines.length > 0);
     // Translators: only screen readers get <hidden>
     const threadTitle = () => html`${icon("thread")}<span>${tx("<hidden>Thread in </hidden>{room}", { hidden: spokenOnly, room: title })}</span>`;
     render(html`<header>
@@ -184,7 +213,9 @@ export class Card {
         ${thread > 0 ? threadTitle() : html`${roomIcon(store, roomOf(store, room))}<span>${title}</span>`}
       </a></h2>
       <button class="peek" type="button" aria-expanded=${this.#body !== null} aria-describedby=${this.id} @click=${() => this.#toggle()}>
-        ${icon("down")}<span class=${this.#body ? "hidden" : "lead"}>${question && questionView(question)}<span>${lineView(Post, !isByPartner)}</span>${loss && html`<span class="loss">${loss}</span>`}</span>
+        ${icon("down")}<span class=${this.#body || (lines.length && !question) ? "hidden" : "lead"}>${question && questionView(question)}${
+          !(lines.length && question) && html`<span>${lineView(Post, !isByPartner)}</span>${loss && html`<span class="loss">${loss}</span>`}`}${
+          more && !lines.length && html` <span class="more">${more}</span>`}</span>
       </button>
       <small>
         ${sign && signView(sign)}
@@ -192,6 +223,11 @@ export class Card {
         ${timeView(Post)}
       </small>
       ${this.canBeDone && doneButton(this.id, () => this.#host.done(this))}
-    </header>${this.#body?.root}`, this.root);
+    </header>
+    ${lines.length > 0 && html`<ul class="lines">
+      ${keyed(lines, (/** @type {Item} */ item) => item.Post.ID, (/** @type {Item} */ item) => messageLine(row, item.Post, signOf(item, store.name)))}
+      ${loss && lines.at(-1) === lead && html`<li class="help">${loss}</li>`}
+      ${(waiting > 0 || more) && html`<li class="help">${more || waitingText(waiting)}</li>`}
+    </ul>`}${this.#body?.root}`, this.root);
   }
 }

@@ -10,16 +10,20 @@ import { html } from "../ui/render.js";
 import { singleClick } from "../ui/single-click.js";
 
 const EXCERPT_MAX = 160; // characters
+const WHOLE_MAX = 500;
 
 /** @typedef {import("../protocol.js").Message} Message */
 
 /** @type {WeakMap<Message, string>} Parsing all rows' messages at each change of a room would be slow. */
 const excerpts = new WeakMap();
 
+/** Whether its line can have all of a request to confirm. Nobody should confirm what they have not seen. @param {Message} message */
+export const isConfirmedInLine = ({ Confirm, Message, Files, Layout }) => Boolean(Confirm) && Message.length < WHOLE_MAX && !Files && !Layout;
+
 /** @param {Message} message */
 function textView(message) {
   if (message.Call) return html`<span>📞 ${tc("noun", "Call")}</span>`; // Its address is long, and cannot be followed here.
-  if (!excerpts.has(message)) excerpts.set(message, excerpt(/** @type {any} */ (message), EXCERPT_MAX));
+  if (!excerpts.has(message)) excerpts.set(message, excerpt(/** @type {any} */ (message), isConfirmedInLine(message) ? WHOLE_MAX : EXCERPT_MAX));
   return html`<bdi>${excerpts.get(message) || "…"}</bdi>`;
 }
 

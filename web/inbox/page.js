@@ -19,6 +19,7 @@ import { Steps } from "./steps.js";
  * @property {HTMLElement} root
  * @property {string} key
  * @property {boolean} canBeDone
+ * @property {boolean} [staysWhenDone] It has more to show.
  * @property {(control?: string) => void} focus Takes a selector for a part of the row.
  * @typedef {object} Frame What the page does for its lists.
  * @property {() => void} draw
@@ -136,8 +137,9 @@ export class InboxPage {
     if (at < 0 || !row.canBeDone) return;
     [this.#error, this.#returning] = ["", undefined];
     this.#finishing.add(row);
+    const next = row.staysWhenDone ? row : rows[at + 1] ?? rows[at - 1];
     const finished = this.#list.done(row);
-    (rows[at + 1] ?? rows[at - 1])?.focus();
+    next?.focus();
     await finished;
     this.#finishing.delete(row);
   }

@@ -3,6 +3,8 @@
 
 import { t } from "../text/i18n.js";
 
+const REQUESTS_MAX = 5; // in a row, as in the server's summary of a room
+
 /**
  * @typedef {import("./conversations.js").Item} Item
  * @typedef {{ icon: string, text: string, tone?: "urgent" | "personal", isWritten?: boolean }} Sign
@@ -12,9 +14,6 @@ import { t } from "../text/i18n.js";
 
 /** Whether it is an open task of the user's, or the notice of one. @param {Item} item @param {string} me */
 const isOwnTask = ({ Post, AboutOwnTask }, me) => AboutOwnTask || (Post.Task?.State === "open" && Post.Task.Assignee === me);
-
-/** @type {Sign} */
-export const BY_NAME = { icon: "at", tone: "personal", text: /* Translators: said of a conversation */ t("mentions you") };
 
 /** @type {Rank[]} The most urgent first. An item has the first rank that holds. */
 const RANKS = [
@@ -30,7 +29,10 @@ const RANKS = [
     holds: isOwnTask,
     sign: { icon: "task", tone: "personal", text: /* Translators: said of a conversation */ t("has a task for you") },
   },
-  { holds: ({ Reason, Personal }) => Reason === "mention" && Personal, sign: BY_NAME },
+  {
+    holds: ({ Reason, Personal }) => Reason === "mention" && Personal,
+    sign: { icon: "at", tone: "personal", text: /* Translators: said of a conversation */ t("mentions you") },
+  },
   { holds: ({ Reason }) => Reason === "direct" },
   {
     holds: ({ Post }) => Post.Confirm,
@@ -74,4 +76,21 @@ export function byUrgency(conversations, me, isUnread) {
 export function leadOf(unread, me) {
   const rank = unread.length ? RANKS[placeOf(unread, me)] : null;
   return { lead: unread.findLast((item) => rank?.holds(item, me)), sign: rank?.sign };
+}
+
+/** The sign of one message. That of a direct room has a mention's, if it has any. @param {Item} item @param {string} me */
+export function signOf(item, me) {
+  const isNamed = item.Reason === "direct" && item.Post.Mentions?.includes(me);
+  return RANKS.find(({ holds, sign }) => sign && holds(isNamed ? { ...item, Reason: "mention" } : item, me))?.sign;
+}
+
+/**
+ * The oldest items that ask the user, which "Done" must not pass unseen, and how many more of them wait.
+ * @param {Item[]} unread Ascending. @param {string} me
+ */
+export function requestsOf(unread, me) {
+  const asks = (/** @type {Item} */ item) =>
+    item.Post.Mentions?.includes(me) || item.Post.Confirm || (item.Personal && item.Post.Urgent) || isOwnTask(item, me);
+  const all = unread.filter(asks);
+  return { requests: all.slice(0, REQUESTS_MAX), waiting: Math.max(0, all.length - REQUESTS_MAX) };
 }

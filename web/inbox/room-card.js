@@ -8,8 +8,9 @@ import { element, permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
 import { CardBody } from "./card-body.js";
-import { doneButton, lineView, questionView, signView, timeView } from "./lines.js";
-import { BY_NAME } from "./ranks.js";
+import { doneButton, lineView, questionView } from "./lines.js";
+import { messageLine } from "./message-line.js";
+import { signOf } from "./ranks.js";
 
 /**
  * @typedef {import("../protocol.js").Message} Message
@@ -76,18 +77,11 @@ export class RoomCard {
     </li>`;
   }
 
-  /** @param {Message} message @param {boolean} isPersonal */
-  #messageView(message, isPersonal) {
-    return html`<li><a class="line" href=${permalink(this.summary.room, message.ID)}>
-      ${isPersonal && signView(BY_NAME)}
-      <span class="lead"><span>${lineView(message)}</span></span>
-      <small>${timeView(message)}</small>
-    </a></li>`;
-  }
-
   draw() {
     const [{ store }, { room, shown }] = [this.#app, this.summary];
-    const { Unread, Personal, Threads, MoreThreads, Latest } = shown;
+    const { Unread, Personal, ByName, Threads, MoreThreads, Latest } = shown;
+    const row = { app: this.#app, room, id: this.#id, draw: () => this.draw() };
+    const sign = (/** @type {Message} */ Post) => signOf({ RoomName: room, Post, Reason: "mention", Read: false, Personal: ByName.includes(Post.ID) }, store.name);
     render(html`<header>
       <h2 id=${this.#id}><a href=${permalink(room)}>
         ${roomIcon(store, roomOf(store, room))}<span><bdi>${titleOf(store, room)}</bdi></span>
@@ -95,11 +89,11 @@ export class RoomCard {
       <small>${Unread > 0 && newText(Unread, Unread >= UNREAD_MAX)}</small>
       ${doneButton(this.#id, () => this.#frame.done(this))}
     </header>
-    <ul>
-      ${Personal.map((message) => this.#messageView(message, true))}
+    <ul class="lines">
+      ${Personal.map((message) => messageLine(row, message, sign(message)))}
       ${keyed(Threads, (/** @type {Thread} */ { ID }) => ID, (/** @type {Thread} */ thread) => this.#threadView(thread))}
       ${MoreThreads > 0 && html`<li class="help">${tn("{count} more thread has new replies.", "{count} more threads have new replies.", MoreThreads)}</li>`}
-      ${Latest.map((message) => this.#messageView(message, false))}
+      ${Latest.map((message) => messageLine(row, message))}
     </ul>`, this.root);
   }
 }

@@ -91,10 +91,10 @@ def mentions_of(account: Account) -> Query:
     return Query([_mentioning(account.name, "here", "all")], account.id, not_by=account.name)
 
 
-def naming(account: Account, keys: Iterable[bytes], after: int) -> Query:
-    """What others wrote in these rooms above an ID, with the account's name or that of one of its groups."""
+def naming(account: Account, keys: Iterable[bytes], after: int, *others: str) -> Query:
+    """What others wrote in these rooms above an ID, with the name of the account, one of its groups, or `others`."""
     wanted = in_rooms(keys, max(account.id, after + 1))
-    return Query([_mentioning(account.name), *wanted.clauses], wanted.first_id, not_by=account.name)
+    return Query([_mentioning(account.name, *others), *wanted.clauses], wanted.first_id, not_by=account.name)
 
 
 def written_by(name: str, first_id: int) -> Query:

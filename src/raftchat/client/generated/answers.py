@@ -735,7 +735,7 @@ class Message(MessageMethods):
     mentions: tuple[str, ...] = ()
     """`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case, outside
     code, links, quotes and paths. `@channel` and `@everyone` are `all`. The first 100 `@` count. A group adds its
-    people, up to 48 KiB of names.
+    people, up to 48 KiB of names. `Confirm` adds `all`, except in a direct room.
     """
     urgent: bool = False
     """It was sent as urgent. An edit keeps this, and rings nobody."""
@@ -1620,7 +1620,8 @@ class UnreadRoom:
     up_to: int = 0
     """The last ID that this summary covers. It stops before a `Personal` message that did not fit."""
     personal: tuple[Message, ...] = ()
-    """The oldest unread ones that are `Personal` in the inbox; at most 5."""
+    """The oldest unread ones that mention the account or its groups, or that it has yet to confirm; at most 5."""
+    by_name: tuple[int, ...] = ()
     threads: tuple[ActiveThread, ...] = ()
     """The one with the most new replies first; at most 4."""
     more_threads: int = 0
@@ -1639,6 +1640,7 @@ class UnreadRoom:
             get("DoneID", 0),
             get("UpTo", 0),
             () if get("Personal") is None else tuple([Message.from_json(each) for each in value["Personal"]]),
+            () if get("ByName") is None else tuple(value["ByName"]),
             () if get("Threads") is None else tuple([ActiveThread.from_json(each) for each in value["Threads"]]),
             get("MoreThreads", 0),
             () if get("Latest") is None else tuple([Message.from_json(each) for each in value["Latest"]]),

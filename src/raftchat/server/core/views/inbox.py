@@ -143,8 +143,9 @@ class Inbox:
         return task is not None and task.assignee == self._account.id and 0 < task.reopened_at <= item.id
 
     def is_first_personal(self, item: Item) -> bool:
-        """A filter for `page` that takes personal items. Of a direct room or thread: the newest and urgent ones."""
-        if item.reason is not Reason.DIRECT or "Urgent" in item.fields:
+        """A filter for `page` that takes personal items. Of a direct room or thread: the newest, and requests."""
+        asks = "Urgent" in item.fields or "Confirm" in item.fields or self.is_about_own_task(item)
+        if item.reason is not Reason.DIRECT or asks or self._account.name in item.fields.get("Mentions", ()):
             return self.is_personal(item)
         conversation = item.key, item.thread if item.is_thread_only else 0
         is_first = conversation not in self._listed_directs

@@ -16,6 +16,8 @@ import orjson
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention import rule
+from raftchat.chat.conversation.commands import React
+from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.search.oldest_first import OldestFirst
 from raftchat.search.query import naming
 from raftchat.server.core.services.read_queue import Requester
@@ -98,7 +100,7 @@ class _UnreadRooms:
         if record is None or not record["Joined"]:
             return None
         read_id, done_id = record["ReadID"], record.get("DoneID", record["ReadID"])
-        personal, up_to = await self._personal(key, done_id, record["LastID"])
+        personal, up_to = await self._requests(key, read_id, record["LastID"])
         threads, others = await self._conversations(key, read_id, up_to)
         if not (threads or record["Unread"]):
             return None
@@ -110,34 +112,43 @@ class _UnreadRooms:
             **{name: record[name] for name in ("Unread", "Mentions", "ReadID")},
             "DoneID": done_id,
             "UpTo": up_to,
-            "Personal": list(self._messages(key, personal)),
+            "Personal": list(self._messages(key, list(personal))),
+            "ByName": [each for each, is_by_name in personal.items() if is_by_name],
             "Threads": [row for each in busiest if (row := self._thread_json(key, each))],
             "MoreThreads": len(threads) - len(busiest),
             "Latest": list(self._messages(key, sorted(latest))),
         }
 
-    async def _personal(self, key: bytes, after: int, last_id: int) -> tuple[list[int], int]:
-        """Return the oldest unread IDs that ask the account in person, and the ID up to which they are complete.
+    async def _requests(self, key: bytes, read_id: int, last_id: int) -> tuple[dict[int, bool], int]:
+        """Return the oldest unread IDs that ask the account, and the ID up to which they are complete.
 
-        The summary ends there, because a read mark must not pass a request that nobody was shown.
+        Each tells whether it asks by name. The summary ends there: a read mark must not pass a request unseen.
         """
-        if await self._counts.has_uncounted(self._account, key, after, self._slices):
-            named, last_id = await self._search_name(key, after, last_id)
+        if await self._counts.has_uncounted(self._account, key, read_id, self._slices):
+            ids, last_id = await self._search_mentions(key, read_id, last_id)
         else:
-            named = await self._counts.named(self._account, key, after, self._slices)
-        found: list[int] = []
-        for each in named:
-            item = self._inbox.item(key, each) if each <= last_id else None
-            if item is not None and not item.is_thread_only and self._inbox.is_personal(item):
-                if len(found) == PERSONAL_MAX:
-                    return found, each - 1
-                found.append(each)
+            ids = sorted(set(await self._counts.mentions(self._account, key, read_id, self._slices, keywords=False)))
+        found: dict[int, bool] = {}
+        for each in ids[: bisect_right(ids, last_id)]:
+            fields = self._replica.stored_fields(key, each)
+            if fields is not None and "ThreadOnly" not in fields:
+                item = self._inbox.item(key, each) if self._account.name in fields.get("Mentions", ()) else None
+                if item is not None or self._awaits_confirmation(key, each, fields):
+                    if len(found) == PERSONAL_MAX:
+                        return found, each - 1
+                    found[each] = item is not None and self._inbox.is_personal(item)
             await self._slices.pause_if_due()
         return found, last_id
 
-    async def _search_name(self, key: bytes, after: int, last_id: int) -> tuple[list[int], int]:
-        """Return a range's oldest IDs that mention the account or its groups, and the last ID that was searched."""
-        services, wanted = self._services, naming(self._account, [key], after)
+    def _awaits_confirmation(self, key: bytes, message_id: int, fields: rule.Fields) -> bool:
+        """Whether the account has yet to confirm a message. "Done" in the inbox does not settle that."""
+        if "Confirm" not in fields or fields["User"] == self._account.name:
+            return False
+        return not self._state.conversation.is_done(key, React(message_id, self._account.id, True, CONFIRMED))
+
+    async def _search_mentions(self, key: bytes, after: int, last_id: int) -> tuple[list[int], int]:
+        """Return a range's oldest IDs that mention the account, its groups or `all`, and the last ID searched."""
+        services, wanted = self._services, naming(self._account, [key], after, "all")
         search = OldestFirst(
             self._replica.reader, self._state, wanted, key.__eq__, before=last_id + 1, limit=SEARCHED_MAX
         )

@@ -60,7 +60,9 @@ _ROOM = api.shape(
         "Unread": described(NUMBER, "Unread messages, without the replies that stay in their threads."),
         "ReadID": described(NUMBER, "read_room with this After has all that is new."),
     },
-    Personal=described(array(MESSAGE), "The oldest unread messages that mention you by name."),
+    Personal=described(
+        array(MESSAGE), "The oldest unread messages that mention you or your groups, or ask to confirm."
+    ),
     Threads=array(_THREAD),
     MoreThreads=described(NUMBER, "How many more threads have new replies."),
     Latest=described(array(MESSAGE), "The newest other unread messages."),

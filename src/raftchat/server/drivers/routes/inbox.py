@@ -66,7 +66,8 @@ class DoneMark(Shape):
         ),
         api.flag(
             "personal",
-            "`true`: only `Personal` ones. `collapse` then leaves out a direct room's older ones too, unless urgent.",
+            "`true`: only `Personal` ones. `collapse` then leaves out a direct room's older ones too, unless they"
+            " are urgent, name the account, or bring it a task or a request to confirm.",
         ),
         api.flag("questions", "`true`: a thread's newest item on the page has the first message as `Question`."),
         api.limit(config.search_limit_default, config.search_limit_max),

@@ -85,8 +85,11 @@ def _schemas(config: Config) -> Json:
         "DoneID": _number("Its items in the inbox are done up to this ID."),
         "UpTo": _number("The last ID that this summary covers. It stops before a `Personal` message that did not fit."),
         "Personal": _list(
-            "Message", f"The oldest unread ones that are `Personal` in the inbox; at most {PERSONAL_MAX}."
+            "Message",
+            "The oldest unread ones that mention the account or its groups, or that it has yet to confirm;"
+            f" at most {PERSONAL_MAX}.",
         ),
+        "ByName": {"type": "array", "items": _number("The ID of one of them that is `Personal` in the inbox.")},
         "Threads": _list("ActiveThread", f"The one with the most new replies first; at most {THREADS_MAX}."),
         "MoreThreads": _number("How many more threads have new replies."),
         "Latest": _list("Message", f"The newest other unread messages, oldest first; at most {LATEST_MAX}."),

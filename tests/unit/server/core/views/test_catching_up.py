@@ -135,6 +135,34 @@ def bury(office: Office, room: str = "a") -> None:
     office.say(room, *["chatter"] * 3 * UNREAD_MAX)
 
 
+def test_request_to_confirm_reaches_the_inbox_as_a_mention_of_everybody(office: Office) -> None:
+    direct = office.ask("POST", "/direct", office.zoe, {"Users": ["bob"]}).json()["Name"]
+    asked = [office.write(office.zoe, text, Confirm=True) for text in ("Lock up", "@yan too", "@all twice")]
+    asked.append(office.write(office.zoe, "Sign", direct, Confirm=True))
+    chatter = [office.write(office.zoe, text, direct) for text in ("thanks", "bye")]
+    items = office.ask("GET", "/me/inbox?unread=true", office.bob).json()[:1:-1]
+    assert [item["Post"].get("Mentions") for item in items] == [["all"], ["yan", "all"], ["all"], None]
+    assert [item[0] for item in office.inbox(office.bob, "personal=true&collapse=true")] == [chatter[-1], asked[-1]]
+
+
+@pytest.mark.parametrize("is_buried", [False, True])
+def test_summary_passes_no_request_to_confirm_and_no_mention_of_a_group(office: Office, is_buried: bool) -> None:
+    office.commit(set_group("design", [office.account("bob")]).command())
+    confirmed, unconfirmed = (office.write(office.zoe, text, Confirm=True) for text in ("Lock up", "Read this"))
+    office.ask("PUT", f"/rooms/a/messages/{confirmed}/reactions/✅", office.bob).raise_for_status()
+    office.ask("PUT", "/me/rooms/a/done", office.bob, {"DoneID": office.write(office.zoe, "@design settled")})
+    office.write(office.bob, "my own", Confirm=True), office.write(office.zoe, "@all cake")
+    named = office.write(office.zoe, "@bob sign?")
+    groups = [office.write(office.zoe, f"@design review {n}") for n in range(PERSONAL_MAX - 2)]
+    last = office.write(office.zoe, "One more", Confirm=True)
+    if is_buried:
+        bury(office)
+    room = rooms(office)["a"]
+    assert (ids(room["Personal"]), room["ByName"], room["UpTo"]) == ([unconfirmed, named, *groups], [named], last - 1)
+    choose(office, "a", ReadID=room["UpTo"])
+    assert ids(rooms(office)["a"]["Personal"]) == [last]
+
+
 def test_request_behind_more_messages_than_are_counted_is_shown_in_both_lists(office: Office) -> None:
     office.ask("PUT", "/me/rooms/a/done", office.bob, {"DoneID": office.write(office.zoe, "@bob settled")})
     asked = office.write(office.zoe, "@bob sign?")
@@ -230,7 +258,7 @@ def test_page_looks_only_into_its_own_rooms_and_their_newest_posts(
 
 
 @pytest.mark.parametrize("path", ["/me/inbox/rooms", "/me/inbox?unread=true&personal=true"])
-def test_search_for_personal_messages_reads_no_mention_of_everybody(
+def test_search_for_personal_messages_judges_no_mention_of_everybody(
     office: Office, monkeypatch: pytest.MonkeyPatch, path: str
 ) -> None:
     _, asked, _ = (office.write(office.zoe, text) for text in ("@all cake", "@bob sign?", "@here more cake"))
