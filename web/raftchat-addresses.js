@@ -8,7 +8,7 @@ const UNSEEN = ["room_not_found", "room_forbidden"];
 const HIDDEN = ["room_private", "room_in_trash"];
 
 // The hand-written calls that write or read messages. `post` and `send` resolve their room at each attempt.
-const ADDRESSED = "messages messageAt edit react pin pins claimNotification setMyRoom schedule postPoll myThreads setThread roomFiles";
+const ADDRESSED = "messages messageAt edit react pin pins claimNotification setMyRoom schedule postPoll myThreads setThread roomFiles roomTasks";
 const OPTIONALLY_ADDRESSED = "remind";
 // Those that create or configure a room, and so take its name literally.
 const LITERAL = "createRoom setPrivate topic setRoomSettings addMember";

@@ -21,7 +21,7 @@ LITERAL = {
     *("create_room", "delete_room", "trash_room", "restore_room", "set_private", "topic", "set_topic"),
     *("room_settings", "set_room_settings", "room_people", "add_person", "remove_person"),
     *("members", "member", "add_member", "remove_member", "create_hook", "list_hooks", "delete_hook", "retry_hook"),
-    *("retention", "set_retention", "delete_retention"),
+    *("set_hook_urgency", "retention", "set_retention", "delete_retention"),
 }
 WITH_A_ROOM = sorted(name for name in CALLS if "room" in inspect.signature(getattr(SyncClient, name)).parameters)
 OPTIONAL = {"remind", "change_scheduled", "use_shortcut", "retention", "set_retention", "delete_retention"}
@@ -36,7 +36,7 @@ const fetch = async (url, { method, body }) => {
 const chat = new RaftChat({ nodes: "http://a:1", io: { fetch } });
 const BY_POSITION = `messages messageAt pins setMyRoom roomReminders startCall commands savedIn markDone myThreads
   roomFiles createRoom deleteRoom trashRoom restoreRoom setPrivate topic setTopic roomSettings setRoomSettings
-  roomPeople members listHooks roomCall`.split(/[^a-z]+/i);
+  roomPeople members listHooks roomCall roomTasks`.split(/[^a-z]+/i);
 const call = async (name, room) => {
   if (name === "setRetention") return chat[name]({}, { room });
   const second = { messageAt: new Date(), myThreads: [1] }[name] ?? {};
