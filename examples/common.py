@@ -99,11 +99,10 @@ def run(work: Coroutine[Any, Any, int | None], *, interrupted: int = INTERRUPTED
     for stream in (sys.stdout, sys.stderr):
         assert isinstance(stream, io.TextIOWrapper)
         stream.reconfigure(encoding="utf-8", errors="backslashreplace", newline="\n")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
     code: int | str = 0
     try:
-        code = asyncio.run(work) or 0
-    except KeyboardInterrupt:
+        code = asyncio.run(_until_killed(work)) or 0
+    except KeyboardInterrupt, asyncio.CancelledError:
         code = interrupted
     except BrokenPipeError:
         code = BROKEN_PIPE
@@ -116,3 +115,13 @@ def run(work: Coroutine[Any, Any, int | None], *, interrupted: int = INTERRUPTED
         # Python would flush again at exit, and print the error.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
     sys.exit(code)
+
+
+async def _until_killed(work: Coroutine[Any, Any, int | None]) -> int | None:
+    """Run `work`, and cancel it at SIGTERM. An exception from the handler could strike inside the loop, and hang it."""
+    loop, task = asyncio.get_running_loop(), asyncio.ensure_future(work)
+    signal.signal(signal.SIGTERM, lambda *_: loop.call_soon_threadsafe(task.cancel))
+    try:
+        return await task
+    finally:
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)

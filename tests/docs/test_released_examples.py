@@ -40,7 +40,7 @@ def test_released_follower_prints_what_the_released_bot_answers(examples, node, 
         wait_for("the dice", lambda: node.must_post("games", "!roll 2d1") and "[1, 1]" in log.read_text(), 60, 0.2)
     finally:
         for program in programs:
-            program.terminate()
+            program.kill()  # SIGTERM raises KeyboardInterrupt anywhere in their event loop, which can hang it.
             program.wait(10)
 
 
