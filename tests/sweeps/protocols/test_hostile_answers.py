@@ -78,6 +78,7 @@ ARGUMENTS = {
     "bot commands": [HOSTILE, HOSTILE],
     **{f"hook {name}": [HOSTILE] for name in ("create", "list")},
     **{f"hook {name}": [HOSTILE, "4"] for name in ("log", "retry", "remove")},
+    "hook urgent": [HOSTILE, "4", HOSTILE],
     "room add-member": [HOSTILE, HOSTILE],
     "room remove-member": [HOSTILE, HOSTILE],
     **{f"room {name}-person": [HOSTILE, HOSTILE] for name in ("add", "remove")},

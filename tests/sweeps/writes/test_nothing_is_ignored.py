@@ -201,7 +201,7 @@ def frames_besides_posts():
 @pytest.mark.parametrize(("flag", "shape"), list(frames_besides_posts()))
 def test_frame_refuses_unknown_restrictions_inside_and_beside_its_object(team, flag, shape):
     name, inner = shape.name(), struct_fields(struct_fields(shape)[0].type)
-    usual = {each.encode_name: "hall" for each in inner if each.required}
+    usual = {each.encode_name: True if each.type is bool else "hall" for each in inner if each.required}
     if name in ("Read", "Claim"):
         usual["ID"] = team.message
     misspelt = {spelling for each in inner if not each.required for spelling in spellings(each.encode_name)}
