@@ -421,6 +421,7 @@ def mail(walker: Walker, team: Team) -> None:
 
 
 def incoming_mail(walker: Walker, team: Team) -> None:
+    team.ask("PUT", "/rooms/ταχυδρομείο", Create=True)
     url = team.ask("POST", "/rooms/ταχυδρομείο/hooks", Label=WORD)["URL"]
     for each in (f"Message-ID: <1@x>\n\n{WORD}", f"In-Reply-To: <1@x>\n\n{WORD}\n> {WORD}"):
         httpx2.post(url, content=f"From: {WORD}\nSubject: {WORD}\n{each}", headers=AS_MAIL, timeout=60)
