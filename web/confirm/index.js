@@ -6,7 +6,7 @@ import { t, tc, tn } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { loader, onDemand } from "../ui/on-demand.js";
 import { html } from "../ui/render.js";
-import { CONFIRMED } from "./emoji.js";
+import { CONFIRMED } from "../text/confirmation.js";
 
 /** @typedef {import("../protocol.js").Message} Message */
 

@@ -1,7 +1,7 @@
 // Who is missing from the messages that the user manages. A list is fetched once, and the stream's reactions shorten it.
 
 import { coalesced } from "../state/coalesce.js";
-import { CONFIRMED } from "./emoji.js";
+import { CONFIRMED } from "../text/confirmation.js";
 
 const FRESH_MS = 5 * 60_000; // no frame tells who joins or leaves a public room
 

@@ -1,6 +1,6 @@
 // A message as one of the lines below a row's heading. A short request to confirm has its button there.
 
-import { CONFIRMED } from "../confirm/emoji.js";
+import { CONFIRMED } from "../text/confirmation.js";
 import { t, tc } from "../text/i18n.js";
 import { permalink } from "../ui/element.js";
 import { html } from "../ui/render.js";
