@@ -135,6 +135,7 @@ def rooms(root: Root) -> None:
 def hooks(root: Root) -> None:
     path = root("hook create ops --label alerts").removeprefix(root.node.url)
     assert ask(root.node, "POST", path, {"text": "disk full"}).text == "ok"
+    root(f"hook urgent ops {root.first_id('hook list ops')} --off")
     root(f"hook remove ops {root.first_id('hook list ops')}")
     assert ask(root.node, "POST", path, {"text": "disk full"}).status_code == 404
     root(f"hook outgoing --on --allow {root.node.url}")
@@ -205,7 +206,7 @@ def mail(root: Root) -> None:
 
 
 def personal_commands(root: Root) -> None:
-    for line in ("post ops hello", "tail ops --no-follow", "search hello"):
+    for line in ("post ops hello", "tail ops --no-follow", "search hello", "note ops"):
         assert "closed to guests" in root.fails(line)
     for line in ("token create", "token list", "token revoke 1", "user grants"):
         assert "root has no account here. Name one" in root.fails(line)
