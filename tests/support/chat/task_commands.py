@@ -8,7 +8,7 @@ from random import Random
 from raftchat.chat.commands import Command
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.state import ChatState
-from raftchat.chat.tasks.commands import ImportTask, RemoveTask, SetTask, TaskNotified
+from raftchat.chat.tasks.commands import ExpiryNotified, ImportTask, RemoveTask, SetTask, TaskNotified
 
 
 def about_tasks(random: Random, state: ChatState, accounts: Sequence[int], key: bytes, message: int) -> list[Command]:
@@ -23,4 +23,5 @@ def about_tasks(random: Random, state: ChatState, accounts: Sequence[int], key: 
         ImportTask(id, pick(("open", "done")), assignee or 0, author, by).command(key),
         ChangeSettings.of({"TaskPerThread": random.random() < 0.7}).command(key),
         *(TaskNotified(id, news.changed_at).command(key) for (key, id), news in list(state.tasks.news.items())[:1]),
+        *(ExpiryNotified(each.last_id).command(key) for key, each in list(state.tasks.expired.items())[:1]),
     ]

@@ -9,7 +9,7 @@ from typing import Any
 
 import httpx2
 
-from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.commands import KIND_POST, Command, RoomTrim, trim_json, trim_rooms
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.settings import ChangeSettings
 from tests.support.server.people import FAST
@@ -30,6 +30,13 @@ class Helpdesk(Office):
         members = {"ReplyTo": thread, "Thread": thread, "Hook": {"ID": 0, "Mail": {"From": "ann@example.org", **mail}}}
         self.commit(Command(KIND_POST, ROOM.encode(), encode_post("Ann", "It is broken", members)))
         return self.state.rooms[ROOM.encode()].last_id
+
+    def expire(self, messages: int) -> None:
+        """Remove the room's oldest messages, as retention does."""
+        key, replica = ROOM.encode(), self.worker.server._replica
+        floor, limits = self.state.rooms[key].floor, {"messages": messages, "bytes": 0, "before_ms": 0, "below": 0}
+        cut = self.worker.call(lambda: replica.reader.trim(key, floor, replica.applied_index, **limits))
+        self.commit(trim_rooms([trim_json(RoomTrim(key, floor, *cut))]))
 
     def task(self, token: str, id: int, room: str = ROOM, **change: Any) -> httpx2.Response:
         return self.ask("PUT", f"/rooms/{room}/messages/{id}/task", token, change)

@@ -63,6 +63,13 @@ class Discarding(NamedTuple):
     room: Room
 
 
+class Expiring(NamedTuple):
+    """An event: retention is about to remove a room's messages below this ID."""
+
+    key: bytes
+    below: int
+
+
 class RoomEmptied(NamedTuple):
     """An event: retention is about to remove what is left of a room's messages, and perhaps the room."""
 
@@ -190,6 +197,7 @@ class Rooms(Part, dict[bytes, Room]):
             fits = trim.messages == room.count and trim.bytes == room.bytes and trim.floor > room.last_id
         if not fits:
             return
+        state.tell(Expiring(trim.key, trim.floor))
         room.floor = trim.floor
         room.first_id = trim.first_id
         room.count -= trim.messages
@@ -211,6 +219,7 @@ class Rooms(Part, dict[bytes, Room]):
             return
         if key in self and self[key].last_id == if_last_id:
             self._journal.note(MessagesExpired(key, if_last_id))
+            state.tell(Expiring(key, if_last_id + 1))
             state.tell(RoomEmptied(key, self[key].last_time_ms))
             self._remove_messages(state, key)
             if not state.is_listed(key):

@@ -50,5 +50,9 @@ class TaskNotified(TaskAct, tag="notified"):
     """The entry of the last change that they cover."""
 
 
+class ExpiryNotified(TaskAct, tag="expired"):
+    """The leader has posted the notices of the open tasks that retention removed, up to the one with this ID."""
+
+
 def looks_like_task_act(key_size: int, body: bytes) -> bool:
-    return any(b'{"Act":"%b","ID":' % tag in body for tag in (b"set", b"remove", b"import", b"notified"))
+    return any(b'{"Act":"%b","ID":' % tag in body for tag in (b"set", b"remove", b"import", b"notified", b"expired"))

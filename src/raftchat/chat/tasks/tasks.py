@@ -33,11 +33,12 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.rooms.rooms import Replied
+from raftchat.chat.rooms.rooms import Expiring, Replied
 from raftchat.chat.rooms.settings import PostAdmitted, may_announce
 from raftchat.chat.salvage import SalvageSource
 from raftchat.chat.tasks.commands import (
     KIND_TASK,
+    ExpiryNotified,
     ImportTask,
     RemoveTask,
     SetTask,
@@ -46,6 +47,7 @@ from raftchat.chat.tasks.commands import (
     TaskNotified,
     looks_like_task_act,
 )
+from raftchat.chat.tasks.expired import Expired, count_expired
 from raftchat.chat.tasks.rows import Role, Task, TaskRows
 from raftchat.chat.values import Natural, Positive, Value, stored_name
 from raftchat.table.table import Table
@@ -86,6 +88,7 @@ class News(NamedTuple):
 class _Summary(Value):
     rooms: list[tuple[str, RoomTasks]]
     news: list[tuple[str, Positive, News]]
+    expired: list[tuple[str, Expired]]
 
 
 class _Imported(msgspec.Struct, rename=stored_name):
@@ -98,7 +101,7 @@ class Tasks(TablePart):
     member = "Tasks"
     spaces = range(64, 72)
     # An export has each message as it is served, with its task.
-    unaffected_by = (RoomRemoved, Restored, Exported)
+    unaffected_by = (Restored, Exported)
 
     def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
         super().__init__(journal, table, dead)
@@ -107,9 +110,11 @@ class Tasks(TablePart):
         """By key, the rooms that have or had tasks."""
         self.news: dict[tuple[bytes, int], News] = {}
         """By room key and message ID, in the order of their last changes. The leader posts the notices."""
+        self.expired: dict[bytes, Expired] = {}
+        """By room key, the open tasks that retention has removed and of which nobody has been told yet."""
 
     def __bool__(self) -> bool:
-        return bool(self.rooms)
+        return bool(self.rooms or self.expired)
 
     def open_in(self, key: bytes) -> int:
         """Count a room's open tasks."""
@@ -128,6 +133,10 @@ class Tasks(TablePart):
         key, given = entry.key, TaskAct.parse(entry)
         if isinstance(given, TaskNotified):
             self._forget_news(state, key, given)
+            return None
+        if isinstance(given, ExpiryNotified):
+            if key in self.expired and self.expired[key].last_id == given.id:
+                del self.expired[key]
             return None
         if isinstance(given, ImportTask):
             return self._apply_import(state, entry, given)
@@ -220,6 +229,18 @@ class Tasks(TablePart):
         if task and not task.is_done and task.assignee not in (0, news.old_assignee, news.by):
             state.threads.follow(state, key, given.id, task.assignee)
 
+    @on(Expiring)
+    def _note_expired(self, state: ChatState, expiring: Expiring) -> None:
+        key, below = expiring
+        if ids := list(self.rows.in_room(key, below, is_done=False)) if key in self.rooms else []:
+            counts = count_expired(state, key, list(self.rows.among(key, ids).values()), self.expired.get(key))
+            self.expired[key] = Expired(state.table.index, ids[0], counts)
+
+    @on(RoomRemoved)
+    def _forget_expired(self, state: ChatState, removed: RoomRemoved) -> None:
+        if not removed.by_retention:
+            self.expired.pop(removed.key, None)
+
     # Posts
 
     @on(PostAdmitted)
@@ -289,6 +310,7 @@ class Tasks(TablePart):
 
     @on(VacuumAccounts)
     def _vacuum_accounts(self, state: ChatState, vacuum: VacuumAccounts) -> None:
+        self.expired = {key: each.without(vacuum.accounts) for key, each in self.expired.items()}
         for account in sorted(vacuum.accounts):
             for id, key in self.rows.stored_of(account):
                 if not vacuum.budget:
@@ -314,12 +336,14 @@ class Tasks(TablePart):
         return {
             "Rooms": ((key.decode(), tuple(self.rooms[key])) for key in in_order(self.rooms)),
             "News": [(key.decode(), id, tuple(news)) for (key, id), news in self.news.items()],
+            "Expired": [(key.decode(), tuple(each)) for key, each in self.expired.items()],
         }
 
     def load_summary(self, value: Any, state: ChatState) -> None:
         stored = msgspec.convert(value, _Summary)
         self.rooms = {name.encode(): room for name, room in stored.rooms}
         self.news = {(name.encode(), id): news for name, id, news in stored.news}
+        self.expired = {name.encode(): each for name, each in stored.expired}
 
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
         counts = dict.fromkeys(self.rooms, 0)

@@ -1,4 +1,4 @@
-"""On the leader: tells people by a direct message that a task is theirs, or that one they wait for is done.
+"""On the leader: tells people by a direct message that a task is theirs, is done, or was removed by retention.
 
 Such a message reaches the inbox, rings and is mailed like any other. It points to the task and copies none of its text,
 which may be deleted later.
@@ -9,14 +9,18 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import deque
+from collections.abc import Callable
 from enum import Enum, auto
+from functools import partial
 from http import HTTPStatus
 
 from raftchat._log import LogError
 from raftchat.chat.attention import rule
 from raftchat.chat.conversation.escaping import as_room, as_text
+from raftchat.chat.messages.message import Members
 from raftchat.chat.state import ChatState
-from raftchat.chat.tasks.commands import TaskNotified
+from raftchat.chat.tasks.commands import ExpiryNotified, TaskNotified
+from raftchat.chat.tasks.expired import Expired
 from raftchat.chat.tasks.tasks import News, may_be_assigned
 from raftchat.languages.catalog import Catalog
 from raftchat.server.core.access.commits import commit_change
@@ -31,6 +35,8 @@ log = logging.getLogger(__name__)
 
 UNDO_S = 5.0
 """A change notifies nobody for so long, because it may have been a wrong click."""
+EXPIRY_PAUSE_S = 86_400.0
+"""Between a room's notices of expired tasks. A notice is a message too, and so may make the next task expire."""
 _LOOK_S = 1.0
 
 
@@ -85,6 +91,24 @@ def notice_text(services: Services, key: bytes, notice: Notice, by: int, catalog
     return f"{'✅' if notice is Notice.DONE else '📋'} {texts[notice]}"
 
 
+def expiry_text(state: ChatState, key: bytes, count: int, catalog: Catalog) -> str:
+    words = Markdown(catalog)
+    if key in state.directs.people:
+        text = words.tn(
+            "The retention policy removed {count} task that was still open.",
+            "The retention policy removed {count} tasks that were still open.",
+            count,
+        )
+    else:
+        text = words.tn(
+            "The retention policy removed {count} task in {room} that was still open.",
+            "The retention policy removed {count} tasks in {room} that were still open.",
+            count,
+            room=as_room(key.decode()),
+        )
+    return f"📋 {text}"
+
+
 class TaskNotices:
     def __init__(self, services: Services) -> None:
         self._services = services
@@ -93,6 +117,8 @@ class TaskNotices:
         """The time and the applied index of each look within the last `UNDO_S`. The log's time may be wrong."""
         self._settled_index = 0
         """The changes up to this entry are older than `UNDO_S`."""
+        self._paused_until_s: dict[bytes, float] = {}
+        """By room key, the end of its `EXPIRY_PAUSE_S`."""
 
     async def run(self) -> None:
         """For one worker of each node."""
@@ -110,7 +136,9 @@ class TaskNotices:
     async def serve(self, now_s: float) -> None:
         """Post the notices that are due. Raises Problem, and the log's read errors."""
         services, tasks = self._services, self._services.replica.state.tasks
-        if not (tasks.news and services.replica.replayed and services.is_ready and services.link.leads):
+        if not (
+            (tasks.news or tasks.expired) and services.replica.replayed and services.is_ready and services.link.leads
+        ):
             return
         self._looks.append((now_s, services.replica.applied_index))
         while self._looks and self._looks[0][0] <= now_s - UNDO_S:
@@ -123,18 +151,38 @@ class TaskNotices:
             ):
                 with self._postponed.on_error(place):
                     await self._notify(*place, news)
+        self._paused_until_s = {key: end_s for key, end_s in self._paused_until_s.items() if end_s > now_s}
+        for key, expired in list(tasks.expired.items()):
+            if expired.changed_at <= self._settled_index and not (
+                key in self._paused_until_s or key in self._postponed
+            ):
+                with self._postponed.on_error(key):
+                    await self._notify_of_expiry(key, expired)
+                    self._paused_until_s[key] = now_s + EXPIRY_PAUSE_S
 
     async def _notify(self, key: bytes, id: int, news: News) -> None:
-        services, state = self._services, self._services.replica.state
-        for account, notice in notices_of(state, key, id, news).items():
-            sender, catalog = await sender_account(services), await load_catalog_for(state, account)
-            text, link = notice_text(services, key, notice, news.by, catalog), {"RoomName": key.decode(), "ID": id}
-            value = encode_notice(sender, text, {"Reminder": link})
-            try:
-                await post_once(services, {sender.id, account}, value, f"task {news.changed_at}")
-            except Problem as problem:
-                if problem.retryable or problem.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
-                    raise
-                # It would be refused again, and hold up everybody else's notices.
-                log.warning("A notice about a task was refused: %s", problem.code, extra={"account": account})
+        services, link = self._services, {"Reminder": {"RoomName": key.decode(), "ID": id}}
+        for account, notice in notices_of(services.replica.state, key, id, news).items():
+            text_in = partial(notice_text, services, key, notice, news.by)
+            await self._post(account, text_in, f"task {news.changed_at}", link)
         await commit_change(services, TaskNotified(id, news.changed_at).command(key))
+
+    async def _notify_of_expiry(self, key: bytes, expired: Expired) -> None:
+        state = self._services.replica.state
+        for id, count in expired.counts:
+            if (account := state.accounts.by_id.get(id)) and not (account.disabled or account.is_bot):
+                await self._post(id, partial(expiry_text, state, key, count), f"expired task {expired.last_id}")
+        await commit_change(self._services, ExpiryNotified(expired.last_id).command(key))
+
+    async def _post(
+        self, account: int, text_in: Callable[[Catalog], str], label: str, members: Members | None = None
+    ) -> None:
+        services = self._services
+        sender, catalog = await sender_account(services), await load_catalog_for(services.replica.state, account)
+        try:
+            await post_once(services, {sender.id, account}, encode_notice(sender, text_in(catalog), members), label)
+        except Problem as problem:
+            if problem.retryable or problem.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+                raise
+            # It would be refused again, and hold up everybody else's notices.
+            log.warning("A notice about a task was refused: %s", problem.code, extra={"account": account})

@@ -9,12 +9,14 @@ from unittest.mock import patch
 
 import pytest
 
-from raftchat.chat.tasks.commands import TaskNotified
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.commands import remove_room
+from raftchat.chat.tasks.commands import ExpiryNotified, TaskNotified
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.jobs.timer import tasks
-from raftchat.server.jobs.timer.tasks import UNDO_S, TaskNotices
+from raftchat.server.jobs.timer.tasks import EXPIRY_PAUSE_S, UNDO_S, TaskNotices
 from tests.support.server.tasks import ROOM, Helpdesk, running_helpdesk
-from tests.support.server.team import NAME
+from tests.support.server.team import ADMIN, NAME
 
 
 @pytest.fixture
@@ -27,8 +29,11 @@ def desk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Helpdesk]:
 
 def wait(desk: Helpdesk, seconds: float = UNDO_S) -> None:
     """Let a new leader look twice, with this much time in between."""
-    job = TaskNotices(desk.worker.server._services)
-    for now_s in (0, seconds):
+    look(desk, TaskNotices(desk.worker.server._services), 0, seconds)
+
+
+def look(desk: Helpdesk, job: TaskNotices, *times_s: float) -> None:
+    for now_s in times_s:
         asyncio.run_coroutine_threadsafe(job.serve(now_s), desk.worker._loop).result(30)
 
 
@@ -159,3 +164,48 @@ def test_an_asker_who_has_lost_the_room_is_not_told(desk: Helpdesk) -> None:
     desk.take_out("yan")
     wait(desk)
     assert told(desk) == {}
+
+
+def test_people_are_told_how_many_of_their_open_tasks_retention_has_removed(desk: Helpdesk) -> None:
+    desk.commit(accounts.set_role(desk.account("bob"), accounts.Role.ADMIN, ADMIN))
+    taken, done, _free, _mailed, _kept = desk.question(), desk.question(), desk.question(), desk.mail(), desk.question()
+    desk.task(desk.yan, taken, Assignee="yan")
+    desk.task(desk.zoe, done, State="done")
+    for messages in (2, 3):
+        desk.expire(messages)
+    wait(desk)
+    wait(desk)
+    assert told(desk) == {
+        "zoe": ["📋 The retention policy removed 2 tasks in #support that were still open."],
+        "yan": ["📋 The retention policy removed 1 task in #support that was still open."],
+        "bob": ["📋 The retention policy removed 2 tasks in #support that were still open."],
+    }
+    assert desk.state.tasks.expired == {}
+
+
+def test_later_expired_tasks_of_a_room_are_told_together_a_day_later(desk: Helpdesk) -> None:
+    job, ids = TaskNotices(desk.worker.server._services), [desk.question() for _ in range(4)]
+    for number, messages in enumerate((2, 1, 1)):
+        desk.expire(messages)
+        look(desk, job, 60 * number, 60 * number + UNDO_S)
+    desk.commit(ExpiryNotified(ids[1]).command(ROOM.encode()))
+    assert len(told(desk)["zoe"]) == 1
+    look(desk, job, EXPIRY_PAUSE_S + UNDO_S)
+    assert told(desk)["zoe"][1:] == ["📋 The retention policy removed 2 tasks in #support that were still open."]
+
+
+def test_a_private_rooms_expired_task_is_told_to_its_owner_and_to_nobody_outside(desk: Helpdesk) -> None:
+    desk.commit(accounts.set_role(desk.account("bob"), accounts.Role.ADMIN, ADMIN))
+    desk.task(desk.yan, last := desk.write(desk.yan, "mine", NAME), NAME, State="open")
+    desk.take_out("yan")
+    desk.commit(remove_room(NAME.encode(), last))
+    wait(desk)
+    assert told(desk) == {"zoe": [f"📋 The retention policy removed 1 task in #{NAME} that was still open."]}
+
+
+def test_a_room_that_somebody_deletes_leaves_no_notice_of_expired_tasks(desk: Helpdesk) -> None:
+    desk.question(), desk.question()
+    desk.expire(2)
+    assert desk.state.tasks.expired
+    desk.commit(remove_room(ROOM.encode()))
+    assert not desk.state.tasks
