@@ -170,6 +170,21 @@ def test_done_passes_no_request_that_the_row_did_not_show(new_context: NewContex
 
 
 @pytest.mark.sampled(group="short")
+def test_second_done_reads_the_room_although_its_count_lags(new_context: NewContext, node: Node) -> None:
+    holiday = Holiday(new_context(), node)
+    for n in range(7):
+        holiday.say("deals", f"@Ada request {n}")
+    holiday.page.reload()  # Now the count is the cluster's, and not of the messages that the page saw come.
+    open_page(holiday.page, "inbox")
+    row = holiday.rows.filter(has_text="request")
+    row.locator("h2 a").press("e")
+    expect(row.locator(".line")).to_have_count(2)
+    holiday.press("e")
+    expect(holiday.page.locator("#inbox-note p")).to_have_text("Marked as read.Undo")
+    wait_for("it is read", lambda: "deals" not in holiday.unread())
+
+
+@pytest.mark.sampled(group="short")
 def test_open_row_lists_the_requests_that_it_folds(new_context: NewContext, node: Node) -> None:
     holiday = Holiday(new_context(), node)
     holiday.ada("POST", "/me/read")

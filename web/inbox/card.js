@@ -89,7 +89,7 @@ export class Card {
    */
   async finish(last = this.lastShownID) {
     const [{ store, inbox, threads }, { room, thread }, items] = [this.#app, this.conversation, this.unread.filter(({ Post }) => Post.ID <= last)];
-    const { unread, some, doneID } = roomOf(store, room);
+    const { doneID } = roomOf(store, room);
     const { requests, waiting } = requestsOf(this.unread.filter(({ Post }) => Post.ID > last), store.name);
     const rest = requests.length > 0 && waitingText(requests.length + waiting);
     // The room's new record may come later than an answer. The items may have been read again meanwhile.
@@ -98,7 +98,7 @@ export class Card {
     const show = (/** @type {boolean} */ Read) => {
       for (const item of this.conversation.items) if (ids.has(item.Post.ID)) item.Read = Read;
     };
-    if (this.isWhole || (unread <= this.unread.length && !some && !(await this.#hasUnseenReplies(last)))) {
+    if (this.isWhole || (await this.#isAllThatIsUnread(last))) {
       // An undo must also bring back the replies that are not loaded.
       const readID = thread && this.#mayHaveMore ? await threads.start(room, thread) : null;
       const undo = this.#markRead(last, readID);
@@ -112,15 +112,20 @@ export class Card {
   }
 
   /**
-   * Whether the room has new replies below an ID that stay in their threads. Its read mark would take them out of the
-   * unread rooms. Without an answer it is false, so that "Done" works offline.
+   * Whether the room has no unread messages but the card's, and below an ID no new replies that stay in their threads.
+   * The room's count lags behind its read mark, so it only decides offline.
    * @param {number} last
    */
-  async #hasUnseenReplies(last) {
-    const [{ store, chat, threads }, { room }] = [this.#app, this.conversation];
-    const page = await chat.messages(room, { after: roomOf(store, room).readID }, LOOKED_AT).catch(() => null);
-    const before = page?.messages.filter(({ ID }) => ID < last) ?? [];
-    return before.length === LOOKED_AT || before.some((each) => each.ThreadOnly && each.User !== store.name && !threads.isRead(room, each));
+  async #isAllThatIsUnread(last) {
+    const [{ store, chat, threads }, { room, items }] = [this.#app, this.conversation];
+    const { readID, unread, some } = roomOf(store, room);
+    const byCount = unread <= this.unread.length && !some;
+    const page = await chat.messages(room, { after: readID }, LOOKED_AT).catch(() => null);
+    if (!page) return byCount;
+    const ids = new Set(items.map(({ Post }) => Post.ID));
+    const isOther = (/** @type {Message} */ each) =>
+      each.User !== store.name && (each.ThreadOnly ? each.ID < last && !threads.isRead(room, each) : !ids.has(each.ID));
+    return !page.messages.some(isOther) && (!page.hasNewer || (byCount && page.messages.some(({ ID }) => ID >= last)));
   }
 
   /**
