@@ -9,13 +9,13 @@ import wave
 from collections.abc import Callable
 
 import pytest
-from playwright.sync_api import FilePayload, JSHandle, Locator, Page, Route, expect
+from playwright.sync_api import FilePayload, JSHandle, Locator, Page, Route, WebSocketRoute, expect
 
 from tests.browser.looks import PHONE, looks_right
 from tests.browser.messages import as_ada
 from tests.browser.signing_up import ELSEWHERE
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, open_page, open_room
+from tests.support.browser.page import enter, log_in, open_page, open_room, visit
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
@@ -123,6 +123,27 @@ def test_files_are_shown_in_place_and_nothing_moves(new_context: NewContext, nod
     page.get_by_role("link", name="plan.png").press("Enter")
     page.keyboard.press("ArrowLeft")
     expect(page.locator("#viewer")).to_contain_text("office.jpg1 of 2")
+
+
+@pytest.mark.sampled(group="short")
+def test_picture_that_fails_just_before_a_connection_is_loaded_again(new_context: NewContext, node: Node) -> None:
+    page, streams, held = new_context().pages[0], list[WebSocketRoute](), list[Route]()
+    page.route_web_socket("**/ws*", lambda stream: (stream.connect_to_server(), streams.append(stream)))
+    page.route(DOWNLOADS, lambda route: held.append(route))
+    visit(page, node)
+    choose(page, painted(page, "plan.png", 600, 200))
+    enter(page, "", "Ada")
+    wait_for("its download", lambda: page.title() and held)  # Routes are served only during a call of Playwright.
+    page.evaluate("late = []; draw = requestAnimationFrame; requestAnimationFrame = (run) => late.push(run); 0")
+    page.route(DOWNLOADS, lambda route: route.fulfill(status=404), times=1)
+    with page.expect_response(lambda answer: answer.request.method == "HEAD"):
+        held[0].fulfill(status=404)
+    page.route(DOWNLOADS, lambda route: route.continue_())
+    streams[0].close()
+    wait_for("a new connection", lambda: page.title() and streams[1:])
+    expect(page.locator("#state")).to_have_attribute("data-state", "live")
+    page.evaluate("requestAnimationFrame = draw; late.forEach((run) => run())")
+    expect(page.locator("[data-id]").get_by_alt_text("plan.png")).to_have_js_property("naturalWidth", 600)
 
 
 @pytest.mark.sampled(group="long")

@@ -129,6 +129,8 @@ export function defineFileList(app) {
 
     // What failed while no node answered gets another try.
     #retry() {
+      // A failure that is not drawn yet would leave its broken picture in place, which never loads again.
+      if ([...this.#sources.values()].some(({ failure }) => failure)) this.#draw();
       for (const source of this.#sources.values()) source.failure = "";
       for (const player of this.querySelectorAll("audio, video")) if (player.error) player.load();
       this.#drawSoon();
