@@ -94,7 +94,7 @@ class History:
         self._roster.attention.add_followers()
 
     def finish(self) -> None:
-        """Call it after `Roster.finish`."""
+        """Write the commands that need each account's role and rooms. Call it after `Roster.finish`."""
         for command in self._commands_after_rights:
             self._log.append(command, "a task", command.key.decode())
 

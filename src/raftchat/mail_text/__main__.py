@@ -23,7 +23,10 @@ _MEMINFO = Path("/proc/meminfo")
 
 
 def _confine(cpu_max_s: int, memory_max_bytes: int) -> None:
-    """Limit this process. A mail takes 6 to 30 times its size, which a small server may not have."""
+    """Cap this process's CPU time and memory, and lower its priority.
+
+    Parsing needs 6 to 30 times a mail's size, so the cap also stays below the memory that the server has free.
+    """
     os.nice(5)
     with suppress(OSError):
         if available := re.search(r"MemAvailable: *(\d+) kB", _MEMINFO.read_text()):

@@ -17,7 +17,7 @@ Extent = Literal["whole", "beginning", "header"]
 
 
 class Order(Struct, frozen=True):
-    """The room that a message has for a mail."""
+    """The limits within which a mail must become a message, and how much of the mail to read."""
 
     text_max_bytes: int
     files_max: int

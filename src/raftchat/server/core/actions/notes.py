@@ -76,7 +76,7 @@ def _checked(text: str) -> str:
 
 
 def _merged(base: str, current: str, text: str) -> str:
-    """Raises Problem `note_conflict`, or `note_too_long` if the changes do not fit together."""
+    """Return `current` with the changes from `base` to `text`. Raises Problem `note_conflict`, `note_too_long`."""
     merged = merge(base, current, text)
     if merged.conflicts:
         raise _conflict(merged, current)

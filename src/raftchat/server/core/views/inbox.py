@@ -214,7 +214,7 @@ class Inbox:
                 candidates.offer(key, reader.below(key, before, candidates.size + 1, floor))
 
     def _offer_urgent(self, candidates: Candidates) -> None:
-        """The other sources skip muted rooms."""
+        """Offer the urgent messages for the account. They belong in the inbox even if their room is muted."""
         state, account = self._state, self._account.id
         for message in reversed(state.urgent.by_id.values()):
             if message.id <= candidates.floor:
