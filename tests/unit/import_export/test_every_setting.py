@@ -153,7 +153,7 @@ NO_SETTINGS = """
     LinkByCode Unlink Bar BeginTotp ConfirmTotp RemoveTotp AddPasskey RemovePasskey SetRecoveryCodes SetLoginCode
     ConfirmGrant ImportSuspension Lapse
     RemoveFactors ProveTotp ProveCode ProvePasskey GiveConsent IssueTokens EndReplayed SetKey AddDevice RemoveDevice
-    SetPassword NoteProgress WarnDevices Change Cancel Stop Plan Fail TaskNotified
+    SetPassword NoteProgress WarnDevices Change Cancel Stop Plan Fail TaskNotified ExpiryNotified
     Message.PreviewRequested EndPreviewRequest SetMail.salt SetMail.secret ExpireRecords
     SetBuiltInCalls.key SetBuiltInCalls.secret AddParticipants CloseLine
     Mark.room Mark.invited_by Mark.posting Mark.added_by React.open_at
