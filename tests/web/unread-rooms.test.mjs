@@ -123,3 +123,17 @@ test("undo takes the latest step even while it is under way, skips mere notes, a
   const places = [await undoing, await steps.undo(() => {}), await steps.undo(() => {}), await steps.undo(() => {})];
   assert.deepEqual([places, undone, failures.length], [["second", undefined, "first", undefined], ["second", "first"], 1]);
 });
+
+test("an undo waits for the one before it, and spares a step that was taken meanwhile", async () => {
+  const [begun, slow, steps] = [[], Promise.withResolvers(), new Steps(() => {}, assert.ifError)];
+  const take = (place, undone) => steps.take(place, Promise.resolve({ text: "", undo: async () => undone }));
+  await take("inbox");
+  await take("room", slow.promise);
+  const undoing = [1, 2, 3].map(() => steps.undo((place) => begun.push(place)));
+  await settled();
+  assert.deepEqual(begun, ["room"]);
+  await take("later");
+  slow.resolve();
+  assert.deepEqual(await Promise.all(undoing), ["room", "inbox", undefined]);
+  assert.equal(await steps.undo(() => {}), "later");
+});

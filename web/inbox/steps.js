@@ -11,6 +11,8 @@
 export class Steps {
   /** @type {{ place: Place, ended: Promise<Note | undefined>, note?: Note }[]} In the order in which they began. */
   #steps = [];
+  /** @type {Promise<unknown>} */
+  #undoing = Promise.resolve();
   #changed;
   #fail;
 
@@ -43,10 +45,20 @@ export class Steps {
 
   /**
    * Undoes the latest step, also one that is still under way, and resolves to its place. A step whose undo fails stays.
+   * It waits for the undo before it, because two steps may be about the same room.
    * @param {(place: Place) => void} begin Is called just before.
    */
-  async undo(begin) {
-    for (let step = this.#steps.pop(); step; step = this.#steps.pop()) {
+  undo(begin) {
+    const taken = new Set(this.#steps);
+    const undone = this.#undoing.then(() => this.#undoLatestOf(taken, begin));
+    this.#undoing = undone.catch(() => {});
+    return undone;
+  }
+
+  /** @param {Set<unknown>} taken @param {(place: Place) => void} begin */
+  async #undoLatestOf(taken, begin) {
+    for (const step of this.#steps.filter((each) => taken.has(each)).reverse()) {
+      this.#steps = this.#steps.filter((each) => each !== step);
       this.#changed();
       const undo = (await step.ended)?.undo;
       if (!undo) continue;
