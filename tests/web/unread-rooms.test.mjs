@@ -58,6 +58,17 @@ test("an undo waits for its step's mark, and leaves done what was done in the in
   assert.deepEqual([done, shown()], [[["a", 5]], ["a 9"]]);
 });
 
+test("a room that is cleared again while its undo is under way can still be brought back", async () => {
+  const { rooms, marks, shown } = listOf([summary("a")]);
+  const confirmLast = () => settled().then(() => marks.at(-1).confirm()).then(settled);
+  await rooms.read();
+  rooms.unread[0].clear().undo();
+  await confirmLast();
+  rooms.unread[0].clear().undo();
+  for (let left = 3; left; left--) await confirmLast();
+  assert.deepEqual([marks.map(({ sent }) => sent[1]), shown()], [[9, 2, 9, 2], ["a 9"]]);
+});
+
 test("a room whose mark is refused comes back, and its step is gone", async () => {
   const [{ rooms, marks, shown }, failures] = [listOf([summary("a")]), []];
   const steps = new Steps(() => {}, (problem) => failures.push(problem));

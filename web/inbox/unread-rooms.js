@@ -40,6 +40,8 @@ export class Summary {
   #app;
   #changed;
   #turn = 0;
+  /** @type {{ readID?: number, doneID?: number }} The room's record before it was cleared. */
+  #marksBefore = {};
   /** @type {Promise<unknown>} */
   #sent = Promise.resolve();
 
@@ -73,8 +75,9 @@ export class Summary {
   /** Marks the room as read, as far as the summary covers it. `confirmed` and `undo` reject with a Problem. */
   clear() {
     const [{ store, chat, inbox }, { room }] = [this.#app, this];
-    // Another device may have read some of it meanwhile.
-    const { readID = 0, doneID = 0 } = store.rooms.get(room) ?? {};
+    // Another device may have read some of it meanwhile. During an undo, the record still has the mark that is being undone.
+    if (!this.pending) this.#marksBefore = { ...store.rooms.get(room) };
+    const { readID = 0, doneID = 0 } = this.#marksBefore;
     const [ReadID, DoneID] = [Math.max(readID, this.shown.ReadID), Math.max(doneID, this.shown.DoneID)];
     const confirmed = this.#mark("read", () => chat.setMyRoom(room, { ReadID: this.shown.UpTo }));
     const undo = async () => {
