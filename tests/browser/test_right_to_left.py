@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Locator, expect
 
 from tests.browser.finger import Finger
-from tests.browser.looks import AT_REST, PHONE, photograph
+from tests.browser.looks import AT_REST, PHONE, assert_accessible, photograph
 from tests.browser.photos import post_photos
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import room_link, visit, visit_as
@@ -94,3 +94,16 @@ def test_the_drawer_icons_keys_and_swipes_are_mirrored(new_context: NewContext, 
     finger.move((160, 600), (360, 600))
     finger.up()
     expect(page.locator("#side")).to_be_hidden()
+
+
+@pytest.mark.sampled(group="short")
+def test_the_inbox_is_named_as_shown_although_one_is_a_word_in_arabic(new_context: NewContext, node: Node) -> None:
+    for name in ("Ada", "Bob"):
+        register(node, name)
+    page = visit_as(new_context(locale="ar").pages[0], node, "Ada")
+    device(node, "Bob")("POST", "/rooms/ops", Message="@Ada look")
+    inbox = page.locator("#to-inbox")
+    expect(inbox.locator(".unread")).to_have_text("1")
+    assert_accessible(page)
+    expect(inbox).to_have_accessible_name("صندوق الوارد 1")
+    expect(inbox).to_have_accessible_description("رسالة غير مقروءة")

@@ -23,6 +23,6 @@ export function mountInbox(app) {
 function inboxButton({ store }) {
   const count = store.inboxCount > 0 && badgeText(store.inboxCount);
   return html`<button class=${count ? "has-news" : null} id="to-inbox" type="button"
-    aria-label=${count ? `${t("Inbox")}, ${unreadText(store.inboxCount)}` : null} aria-current=${store.shown === "inbox" ? "page" : null}
+    title=${count ? unreadText(store.inboxCount) : null} aria-current=${store.shown === "inbox" ? "page" : null}
     @click=${() => showPage(store, "inbox")}>${icon("inbox")}${t("Inbox")}<span class="unread">${count}</span></button>`;
 }
