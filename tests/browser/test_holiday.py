@@ -185,6 +185,24 @@ def test_second_done_reads_the_room_although_its_count_lags(new_context: NewCont
 
 
 @pytest.mark.sampled(group="short")
+def test_row_takes_no_done_while_it_is_being_undone(new_context: NewContext, node: Node) -> None:
+    holiday, held = Holiday(new_context(), node), []
+    page = holiday.page
+    for text in ("by the way", *(f"@Ada request {n}" for n in range(7))):
+        holiday.say("deals", text)
+    open_page(page, "inbox")
+    row = holiday.rows.filter(has_text="request")
+    row.locator("h2 a").press("e")
+    expect(row.locator(".line")).to_have_count(2)
+    page.route("**/me/rooms/deals/done", lambda route: held.append(route))
+    holiday.press("z", "e")
+    wait_for("the undo", lambda: page.title() and held)  # Playwright calls handlers only during a call.
+    held.pop(0).continue_()
+    expect(row.locator(".line")).to_have_count(5)
+    assert held == []
+
+
+@pytest.mark.sampled(group="short")
 def test_open_row_lists_the_requests_that_it_folds(new_context: NewContext, node: Node) -> None:
     holiday = Holiday(new_context(), node)
     holiday.ada("POST", "/me/read")

@@ -135,16 +135,14 @@ test("undo takes the latest step even while it is under way, skips mere notes, a
   assert.deepEqual([places, undone, failures.length], [["second", undefined, "first", undefined], ["second", "first"], 1]);
 });
 
-test("an undo waits for the one before it, and spares a step that was taken meanwhile", async () => {
+test("an undo waits for those before it, unless their places are apart", async () => {
   const [begun, slow, steps] = [[], Promise.withResolvers(), new Steps(() => {}, assert.ifError)];
   const take = (place, undone) => steps.take(place, Promise.resolve({ text: "", undo: async () => undone }));
-  await take("inbox");
-  await take("room", slow.promise);
-  const undoing = [1, 2, 3].map(() => steps.undo((place) => begun.push(place)));
+  await Promise.all([take("inbox"), take("room a"), take("room b", slow.promise)]);
+  const areApart = (...places) => !places.includes("inbox");
+  const undoing = [1, 2, 3].map(() => steps.undo((place) => begun.push(place), areApart));
   await settled();
-  assert.deepEqual(begun, ["room"]);
-  await take("later");
+  assert.deepEqual([begun, steps.undoing], [["room b", "room a"], ["room b", "inbox"]]);
   slow.resolve();
-  assert.deepEqual(await Promise.all(undoing), ["room", "inbox", undefined]);
-  assert.equal(await steps.undo(() => {}), "later");
+  assert.deepEqual([await Promise.all(undoing), steps.undoing], [["room b", "room a", "inbox"], []]);
 });

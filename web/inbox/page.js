@@ -14,6 +14,7 @@ import { Steps } from "./steps.js";
 
 /**
  * @typedef {"unread" | "rooms" | "all"} View
+ * @typedef {{ view: View, key?: string }} Place Where a step was taken. One about all rows has no key.
  * @typedef {import("./steps.js").Note} Note
  * @typedef {object} Row A conversation or a room.
  * @property {HTMLElement} root
@@ -41,6 +42,9 @@ import { Steps } from "./steps.js";
  * @property {() => void} undone A step was undone.
  * @property {() => unknown} emptyView
  */
+
+/** Steps of different views may be about the same room. @param {Place} one @param {Place} other */
+const areApart = (one, other) => one.view === other.view && one.key && other.key && one.key !== other.key;
 
 export class InboxPage {
   #app;
@@ -98,7 +102,7 @@ export class InboxPage {
     this.#draw();
   }
 
-  /** @returns {Steps<{ view: View, key?: string }>} */
+  /** @returns {Steps<Place>} */
   #newSteps() {
     return new Steps(() => this.#draw(), (problem) => this.#report(problem));
   }
@@ -135,6 +139,8 @@ export class InboxPage {
     const rows = this.#rows;
     const at = rows.indexOf(row);
     if (at < 0 || !row.canBeDone) return;
+    // Unlike a room, a conversation shows an undo only when it has ended. A step before that would start from the wrong mark.
+    if (this.#view !== "rooms" && this.#steps.undoing.some(({ key }) => key === row.key)) return;
     [this.#error, this.#returning] = ["", undefined];
     this.#finishing.add(row);
     const next = row.staysWhenDone ? row : rows[at + 1] ?? rows[at - 1];
@@ -146,7 +152,7 @@ export class InboxPage {
 
   async #undo() {
     const steps = this.#steps;
-    const place = await steps.undo(({ key }) => (this.#returning = key));
+    const place = await steps.undo(({ key }) => (this.#returning = key), areApart);
     if (!place || steps !== this.#steps) return;
     // What comes back must be seen.
     if (place.view === this.#view) this.#list.undone();

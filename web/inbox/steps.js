@@ -11,8 +11,8 @@
 export class Steps {
   /** @type {{ place: Place, ended: Promise<Note | undefined>, note?: Note }[]} In the order in which they began. */
   #steps = [];
-  /** @type {Promise<unknown>} */
-  #undoing = Promise.resolve();
+  /** @type {Set<{ place: Place, ended: Promise<unknown> }>} The undos that are under way. */
+  #undoing = new Set();
   #changed;
   #fail;
 
@@ -25,6 +25,11 @@ export class Steps {
   /** That of the latest step that has ended. */
   get note() {
     return this.#steps.findLast(({ note }) => note)?.note;
+  }
+
+  /** The places of the undos that are under way. */
+  get undoing() {
+    return [...this.#undoing].map(({ place }) => place);
   }
 
   /** Resolves to the step's note, or to undefined if it has failed. @param {Place} place @param {Promise<Note | undefined>} work */
@@ -45,31 +50,30 @@ export class Steps {
 
   /**
    * Undoes the latest step, also one that is still under way, and resolves to its place. A step whose undo fails stays.
-   * It waits for the undo before it, because two steps may be about the same room.
    * @param {(place: Place) => void} begin Is called just before.
+   * @param {(one: Place, other: Place) => unknown} [areApart] Whether an undo may overtake the one before it.
    */
-  undo(begin) {
-    const taken = new Set(this.#steps);
-    const undone = this.#undoing.then(() => this.#undoLatestOf(taken, begin));
-    this.#undoing = undone.catch(() => {});
-    return undone;
-  }
-
-  /** @param {Set<unknown>} taken @param {(place: Place) => void} begin */
-  async #undoLatestOf(taken, begin) {
-    for (const step of this.#steps.filter((each) => taken.has(each)).reverse()) {
-      this.#steps = this.#steps.filter((each) => each !== step);
+  async undo(begin, areApart) {
+    for (let step = this.#steps.pop(); step; step = this.#steps.pop()) {
       this.#changed();
-      const undo = (await step.ended)?.undo;
-      if (!undo) continue;
-      begin(step.place);
+      const { place } = step;
+      const earlier = [...this.#undoing].filter((each) => !areApart?.(each.place, place)).map(({ ended }) => ended);
+      const ended = Promise.allSettled(earlier).then(() => step.ended).then(async (note) => {
+        if (!note?.undo) return false;
+        begin(place);
+        await note.undo();
+        return true;
+      });
+      const undoing = { place, ended };
+      this.#undoing.add(undoing);
       try {
-        await undo();
-        return step.place;
+        if (await ended) return place;
       } catch (problem) {
         this.#steps.push(step);
         this.#fail(problem);
         break;
+      } finally {
+        this.#undoing.delete(undoing);
       }
     }
     return undefined;
