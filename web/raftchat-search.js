@@ -12,7 +12,6 @@ export const searchQuery = (q, page) => ({
     utc_offset: -new Date().getTimezoneOffset(),
   }),
   ...(page.match && { match: page.match }),
-  ...(page.linkTitles && { link_titles: true }),
   ...(page.notes && { notes: true }),
   ...pageQuery(page),
 });

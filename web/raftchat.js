@@ -324,7 +324,6 @@ export class RaftChat extends Calls {
   // { results: [{ RoomName, Post, Marks }], next }, newest first. page: limit, and before: an earlier answer's `next`,
   // which is null at the end. With order: "oldest", pass `next` as `after`. Throws Problem.
   // match: "similar" also finds other forms of the words, and "fuzzy" typos too.
-  // linkTitles: nodes of 0.6.0 need it to search the titles of link previews too.
   async search(q, page = {}) {
     return resultPage(await this.#open("search", searchQuery(q, page)), page.order);
   }

@@ -121,8 +121,7 @@ export class Finder {
     do {
       const options = { limit: PAGE, ...(this.order === "oldest" ? { order: "oldest", after: found.next } : { before: found.next }) };
       const list = query === SAVED ? chat.saved(options) : query === MENTIONS && chat.mentions(options);
-      // Nodes of 0.6.0 need `linkTitles`.
-      const { results, next } = await (list || chat.search(query, { ...options, match, linkTitles: true, notes: true }));
+      const { results, next } = await (list || chat.search(query, { ...options, match, notes: true }));
       found.results.push(...results);
       found.next = next;
     } while (found.next && found.results.length < count && turn === this.#turn);

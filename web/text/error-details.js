@@ -43,6 +43,9 @@ const CAUSES = {
   negated_operator: ({ operator }) => t("{operator} cannot have a minus before it.", { operator }),
   login_required: () => t("You need to log in to do this."),
   ambiguous_name: ({ name }) => t("Too many people are called {name}. Enter the whole name, in quotation marks.", { name }),
+  unknown_filter: ({ filter, known }) => t("There is no filter {filter}. Use one of {known}, or put the text in quotation marks.", { filter, known }),
+  unknown_emoji: ({ name }) => t("There is no emoji {name}.", { name }),
+  unknown_assignee: ({ name }) => t("Nobody is called {name}.", { name }),
   no_word: () => t("Enter a word to search for."),
 
   wrong_scheme: ({ prefix }) => /* Translators: "it" is a URL. */ t("It must begin with {start}.", { start: prefix }),

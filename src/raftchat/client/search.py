@@ -41,7 +41,6 @@ class SearchCalls(PlainCalls):
         time_zone: str | None = None,
         oldest_first: bool = False,
         match: Literal["exact", "similar", "fuzzy"] = "exact",
-        link_titles: bool = False,
         notes: bool = False,
     ) -> AsyncIterator[Found]:
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs.
@@ -51,13 +50,10 @@ class SearchCalls(PlainCalls):
         `oldest_first` turns the order around. `match="similar"` also finds other forms of the words and compounds with
         them, and `"fuzzy"` also allows a typo in each word.
         `notes` also searches the notes of rooms.
-        Nodes of 0.6.0 need `link_titles` to search the titles of link previews too.
         """
         params = {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone}
         if match != "exact":
             params["match"] = match
-        if link_titles:
-            params["link_titles"] = "true"
         if notes:
             params["notes"] = "true"
         if oldest_first:

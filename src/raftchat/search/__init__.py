@@ -7,6 +7,7 @@
 | `variants.py`, `stems.py` | know the other forms of a word, compounds with it, and typos |
 | `names.py` | finds people by a part of their names |
 | `query.py` | turns what a person typed into conditions on terms |
+| `filters.py` | asks the chat state for pins, reactions, replies and tasks |
 | `_runs.pyx`, `index_file.py` | write and read a segment's term index (docs/dev/log-format.md) |
 | `indexer.py` | keeps the indexes of a log up to date |
 | `_match.pyx`, `find.py` | search a log, newest first |

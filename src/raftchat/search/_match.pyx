@@ -95,13 +95,12 @@ cdef class Records:
 cdef class Matcher:
     cdef Terms terms
     cdef list clauses
-    cdef bint with_words, skips_link_title
+    cdef bint with_words
     cdef uint64_t first_id, last_id
 
     def __init__(self, clauses, uint64_t first_id, uint64_t last_id):
         self.clauses = [(tuple(each.patterns), each.negated, each.unless, each.variants) for each in clauses]
         self.with_words = any([clause.is_text for clause in clauses])
-        self.skips_link_title = self.with_words and not any([clause.in_link_titles for clause in clauses])
         self.first_id, self.last_id = first_id, last_id
 
     def __dealloc__(self):
@@ -119,19 +118,12 @@ cdef class Matcher:
                     break
         return False
 
-    cdef void cut_link_title(self) noexcept:
-        cdef const char *mark = <const char *>memmem(self.terms.data, self.terms.size, b" :preview ", 10)
-        if mark != NULL:
-            self.terms.size = mark + 1 - self.terms.data
-
     cdef bint accepts(self, const Record *record) except -1:
         cdef tuple patterns, variants
         cdef bytes pattern, unless
         cdef bint negated, found
         if not read_terms(&self.terms, record, self.with_words):
             raise MemoryError
-        if self.skips_link_title:
-            self.cut_link_title()
         for patterns, negated, unless, variants in self.clauses:
             found = False
             for pattern in patterns:

@@ -2,8 +2,7 @@
 
 ` :rgeneral :uzoe hello world : ` is a post of Zoe in `general`. A word, a phrase and a prefix are all substrings of it.
 Terms that are no words begin with a colon (docs/dev/log-format.md). A lone colon ends a text, so no phrase spans two.
-After a text's words come its other spellings (`spelling.py`). The title of a link's preview comes last, after
-`:preview`, so that a search can leave it out.
+After a text's words come its other spellings (`spelling.py`).
 
 Python twin: `search/folding.py`.
 """
@@ -410,7 +409,6 @@ cdef void put_string(Terms *terms, Text member, Text name, Text text, bint with_
 
 cdef void put_link_title(Terms *terms, Text title) noexcept nogil:
     title = unescape(title, terms.unescaped)
-    put(terms, b":preview ")
     put_words(terms, title)
     put(terms, b": ")
     put_spellings(terms, title)

@@ -27,6 +27,7 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.state import ChatState
 from raftchat.search._match import Matcher, Records
 from raftchat.search._runs import Damaged
+from raftchat.search.filters import passes
 from raftchat.search.index_file import IndexFile, Run, after, open_index
 from raftchat.search.query import IS_EDIT, Query
 
@@ -98,6 +99,7 @@ class Search:
         self._reader = reader
         self._state = state
         self._clauses = query.clauses
+        self._filters = query.filters
         # Variants are judged in Python, for each word of the query.
         self._step_bytes = STEP_BYTES // (1 + sum(len(each.variants) for each in query.clauses))
         self._not_by = None if query.not_by is None else b'"User":%b,' % orjson.dumps(query.not_by)
@@ -155,6 +157,8 @@ class Search:
         """Whether the message exists now, may be read, and still satisfies the query."""
         room, change = self._state.room(found.key), self._state.changes.of(found.id)
         if room is None or found.id < room.floor or not self._sees(found.key):
+            return False
+        if self._filters and not passes(self._state, self._filters, found.key, found.id):
             return False
         if change is None or (change.entry == found.entry and not change.deleted):
             return True

@@ -157,8 +157,6 @@ class IndexFile:
                 found |= left & _runs.look_up_variants(directory, read, run.records, filters, variants)
             if clause.unless and found:
                 found ^= having(clause.unless, found)
-            if clause.negated and clause.is_text and not clause.in_link_titles and found:
-                found ^= having(b" :preview ", found)  # The word may be only in the title, which does not count.
             left = left ^ found if clause.negated else found
             if not left:
                 break

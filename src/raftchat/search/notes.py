@@ -16,6 +16,7 @@ from raftchat.chat.commands import KIND_POST
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
 from raftchat.search._match import Matcher
+from raftchat.search.filters import passes
 from raftchat.search.find import Found
 from raftchat.search.query import Query
 
@@ -39,7 +40,9 @@ class NoteSearch:
         self._candidates = [
             Found(note.version, key, note.version)
             for key, note in state.notes.all()
-            if query.first_id <= note.version < before and since_ms <= note.changed_ms < until_ms
+            if query.first_id <= note.version < before
+            and since_ms <= note.changed_ms < until_ms
+            and passes(state, query.filters, key, note.version)
         ]
         self.posts: dict[Found, dict[str, Any]] = {}
         """The notes that match, each in the form of a message."""

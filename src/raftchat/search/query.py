@@ -19,6 +19,7 @@ from raftchat.chat.patterns import lazy_pattern
 from raftchat.chat.state import ChatState
 from raftchat.search import spelling
 from raftchat.search._terms import character_ends, field_term, words_of
+from raftchat.search.filters import Assigned, Condition, Filter, HasReplies, IsTask, Pinned, reaction_named
 from raftchat.search.folding import fold
 from raftchat.search.names import shown_as
 from raftchat.search.variants import Variants, corrections_of, kana_spellings, similar_to
@@ -36,11 +37,18 @@ _OTHER_QUOTATION = lazy_pattern("«[^«»]*»|»[^«»]*«|「[^「」]*」")
 # Chinese and Japanese keyboards type the signs in full width.
 _MINUS, _COLON, _STARS = "-\uff0d", ":\uff1a", ("*", "\uff0a")
 _VERSION = lazy_pattern(r"[vV][0-9]+\.[0-9]")
-_SPACED = lazy_pattern(rf"((?ai:from|mentions))[{_COLON}]")
+_SPACED = lazy_pattern(rf"((?ai:from|mentions|assignee))[{_COLON}]")
 _PART = lazy_pattern(
-    rf"([{_MINUS}]?)(?:((?ai:from|in|before|after|on|has|mentions|thread))[{_COLON}])?"
+    rf"([{_MINUS}]?)(?:((?ai:from|in|before|after|on|has|is|assignee|mentions|thread))[{_COLON}])?"
     rf"(?:[{_QUOTES}]([^{_QUOTES}]*)[{_QUOTES}]?([{''.join(_STARS)}]?)|([^\s{_QUOTES}]+))"
 )
+_OF_OTHER_CHATS = lazy_pattern(
+    r"(?i)(?:to|with|by|author|sender|creator|assigned):(?:me|@[\w.-]+)|(?:channel|room):#.+|(?:hasmy|during):.+"
+)
+"""Meant as a filter, which does not exist. Any other `word:` may be pasted text, such as `error:timeout`."""
+_STATES: dict[str, Condition] = {"pinned": Pinned(), "open": IsTask(is_done=False), "done": IsTask(is_done=True)}
+_FILTERS_BY_OPERATOR = {"is": "is:pinned, is:open, is:done", "has": "has:file, has:link, has:replies, has::eyes:"}
+_OPERATORS = "from:, in:, mentions:, assignee:, has:, is:, thread:, on:, before:, after:"
 
 
 class BadQuery(Refused):
@@ -59,8 +67,8 @@ class Clause(NamedTuple):
     """Words that count as much as the patterns. A negated clause has none."""
     maybe_typo: str = ""
     """The word as it was typed, if the last of `variants` has its corrections."""
-    in_link_titles: bool = False
-    """Whether the title of a link's preview counts as text. It is the same for all clauses of a query."""
+    typed: str = ""
+    """The plain word that it stands for, which a ranked result may lack. Empty if it is quoted, negated or a filter."""
 
     @property
     def is_text(self) -> bool:
@@ -80,10 +88,24 @@ class Query:
     """Exclusive."""
     not_by: str | None = None
     """An author's exact name. A clause could not tell Zoe from Zoé."""
+    filters: list[Filter] = field(default_factory=list)
+    """All must hold too (`filters.passes`)."""
+    typed: list[str] = field(default_factory=list)
+    """The plain words, in the order of typing."""
 
-    def include_link_titles(self) -> None:
-        """Let the title of a link's preview count as its message's text."""
-        self.clauses = [clause._replace(in_link_titles=True) for clause in self.clauses]
+    @property
+    def words(self) -> dict[str, list[Clause]]:
+        """The clauses of each plain word, in the order of typing. A word such as `--dry-run` needs several."""
+        words: dict[str, list[Clause]] = {word: [] for word in self.typed}
+        for clause in self.clauses:
+            if clause.typed:
+                words[clause.typed].append(clause)
+        return {word: clauses for word, clauses in words.items() if clauses}
+
+    @property
+    def strict_clauses(self) -> list[Clause]:
+        """The clauses that hold in each order of results."""
+        return [clause for clause in self.clauses if not clause.typed]
 
 
 def mentions_of(account: Account) -> Query:
@@ -133,15 +155,26 @@ def parse(
     for minus, operator, quoted, star, bare in dict.fromkeys(_with_spaced_names(parts, parser.resolve, me)):
         if operator:
             parser.operator(operator.lower(), quoted or bare, negated=bool(minus))
+        elif _OF_OTHER_CHATS.fullmatch(bare):
+            raise _unknown_filter(bare, _OPERATORS)
         elif minus and bare.startswith("-"):
-            parser.words(f"-{bare}")  # `--force` is a word to find.
+            parser.plain_word(f"-{bare}", "exact")  # `--force` is a word to find.
         elif minus:
             parser.without(quoted + star or bare, unless=spelling.option_pattern(bare))
         elif not bare or bare in exact:
             parser.words(quoted + star or bare)
         else:
-            parser.words(bare, "similar" if match == "exact" and _has_open_start(bare) else match)
+            parser.plain_word(bare, "similar" if match == "exact" and _has_open_start(bare) else match)
     return parser.finish()
+
+
+def _unknown_filter(typed: str, known: str) -> BadQuery:
+    return BadQuery(
+        "There is no filter {filter}. Use one of {known}, or put the text in quotation marks.",
+        cause="unknown_filter",
+        filter=typed,
+        known=known,
+    )
 
 
 def _with_spaced_names(
@@ -169,6 +202,8 @@ class _Parser:
         self._query = Query()
         self._alternatives: dict[str, list[bytes]] = {}
         """A message has one author and one room, so several of them mean any."""
+        self._assignees: list[Assigned] = []
+        """The same holds for a task's assignee."""
 
     def resolve(self, name: str) -> Account | None:
         account = self._state.accounts.resolve(name)
@@ -177,13 +212,12 @@ class _Parser:
     def _sees(self, account: Account) -> bool:
         return self._people is None or account.id in self._people
 
-    def words(self, text: str, match: str = "exact") -> None:
-        clauses, signed = self._query.clauses, spelling.signed_words(text)
-        clauses += [Clause((spelling.signed_pattern(word),)) for word in signed]
-        if words_of(text).strip() and signed != [text.lower()]:
-            spellings = (text, text[1:]) if _VERSION.match(text) else (text,)
-            clause = Clause(tuple(map(_pattern, spellings)))
-            clauses.append(clause if match == "exact" or signed else _widened(clause, text, match))
+    def words(self, text: str) -> None:
+        self._query.clauses += _clauses_for(text, "exact")
+
+    def plain_word(self, typed: str, match: str) -> None:
+        self._query.clauses += [clause._replace(typed=typed) for clause in _clauses_for(typed, match)]
+        self._query.typed.append(typed)
 
     def without(self, text: str, unless: bytes) -> None:
         """`rm -rf` excludes the word rf, but not a message that has it as an option."""
@@ -201,10 +235,12 @@ class _Parser:
                 self._alternatives.setdefault(name, []).extend(patterns)
         elif name == "mentions":
             self._mentions(value, negated)
-        elif name == "has":
-            if value.lower() not in ("file", "link"):
-                raise BadQuery("has: takes file or link.", example="has:file, has:link")
+        elif name == "has" and value.lower() in ("file", "link"):
             self._query.clauses.append(Clause((field_term(b":", value.lower().encode()),), negated))
+        elif name == "assignee" and not negated:
+            self._assignees.append(self._assigned(value))
+        elif name in ("has", "is", "assignee"):
+            self._query.filters.append(Filter(self._condition(name, value), negated))
         elif name == "thread":
             if not (value.isascii() and value.isdigit()):
                 raise BadQuery("thread: takes the ID of a thread's first message.", example="thread:1234")
@@ -214,9 +250,30 @@ class _Parser:
         else:
             self._date(name, value)
 
+    def _condition(self, name: str, value: str) -> Condition:
+        if name == "assignee":
+            return self._assigned(value)
+        if name == "is":
+            condition = _STATES.get(value.lower())
+        else:
+            condition = HasReplies() if value.lower() == "replies" else reaction_named(self._state, value)
+        if condition is None and name == "has" and value.startswith(":"):
+            raise BadQuery("There is no emoji {name}.", cause="unknown_emoji", name=value)
+        if condition is None:
+            raise _unknown_filter(f"{name}:{value}", _FILTERS_BY_OPERATOR[name])
+        return condition
+
+    def _assigned(self, value: str) -> Assigned:
+        """A hidden account is refused like a missing one. A guest is not told which accounts exist."""
+        named = self._me() if value.lower() == "me" else self.resolve(value.removeprefix("@"))
+        accounts = [named] if named else self._shown_as(value)
+        if not accounts and self._account is not None:
+            raise BadQuery("Nobody is called {name}.", cause="unknown_assignee", name=value)
+        return Assigned(frozenset(account.id for account in accounts))
+
     def _me(self) -> Account:
         if self._account is None:
-            raise BadQuery("Log in to use from:me or mentions:me.", cause="login_required")
+            raise BadQuery("Log in to use from:me, mentions:me or assignee:me.", cause="login_required")
         return self._account
 
     def _authors(self, value: str) -> list[bytes]:
@@ -271,11 +328,25 @@ class _Parser:
     def finish(self) -> Query:
         query = self._query
         query.clauses += [Clause(tuple(patterns)) for patterns in self._alternatives.values()]
-        if all(clause.negated for clause in query.clauses) and query.since_ms is None and query.until_ms is None:
+        if self._assignees:
+            query.filters.append(Filter(Assigned(frozenset().union(*(each.accounts for each in self._assignees)))))
+        has_filter = query.filters or query.since_ms is not None or query.until_ms is not None
+        if not has_filter and all(clause.negated and clause.is_text for clause in query.clauses):
             raise BadQuery("Give a word to search for, or an operator such as from: or in:.", cause="no_word")
         # First what probably leaves the fewest candidates.
         query.clauses.sort(key=lambda clause: (clause.negated, -len(clause.patterns[0])))
         return query
+
+
+def _clauses_for(text: str, match: str) -> list[Clause]:
+    """Return what a message needs to have a word or a phrase. Nothing, if that has only punctuation."""
+    signed = spelling.signed_words(text)
+    clauses = [Clause((spelling.signed_pattern(word),)) for word in signed]
+    if words_of(text).strip() and signed != [text.lower()]:
+        spellings = (text, text[1:]) if _VERSION.match(text) else (text,)
+        clause = Clause(tuple(map(_pattern, spellings)))
+        clauses.append(clause if match == "exact" or signed else _widened(clause, text, match))
+    return clauses
 
 
 def _pattern(text: str) -> bytes:

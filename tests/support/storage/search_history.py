@@ -92,11 +92,8 @@ class History:
         limit: int = 10**6,
         sees: Callable[[bytes], bool] = bool,
         match: str = "exact",
-        link_titles: bool = False,
     ) -> Search:
         query = parse(text, self.state, match=match)
-        if link_titles:
-            query.include_link_titles()
         return Search(self.reader, self.state, query, sees, before=before, limit=limit)
 
     def find(self, text: str, **how: Any) -> list[int]:

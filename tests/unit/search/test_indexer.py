@@ -99,16 +99,13 @@ def test_messages_with_an_index_of_an_earlier_version_are_scanned_until_it_is_re
 
 
 @pytest.mark.parametrize("is_indexed", [False, True])
-def test_title_of_a_link_preview_finds_or_excludes_its_message_only_if_asked_to(
-    history: History, is_indexed: bool
-) -> None:
+def test_title_of_a_link_preview_finds_or_excludes_its_message(history: History, is_indexed: bool) -> None:
     card = {"URL": "https://news.test/", "Host": "news.test", "Title": "Night trains"}
     titled, both = history.post("look", LinkPreview=card), history.post("look: trains", LinkPreview=card)
     if is_indexed:
         history.seal()
-    assert (history.find("trains"), history.find("look -trains")) == ([both], [titled])
-    assert history.find("look trains", link_titles=True) == [both, titled]
-    assert history.find("look -trains", link_titles=True) == []
+    assert history.find("look trains") == [both, titled]
+    assert history.find("look -trains") == []
 
 
 def test_uncommitted_entries_are_neither_indexed_nor_found(history: History) -> None:

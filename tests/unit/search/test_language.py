@@ -143,7 +143,15 @@ def test_a_space_after_from_is_forgiven_only_before_an_account(history: History)
     for spaced in ("from: ada x", "x -From: @ada", 'mentions: "ada"', "from: me"):
         assert parse(spaced, history.state, ada) == parse(spaced.replace(": ", ":"), history.state, ada)
     for pasted in ("From: zed", "from: -ada", '"from: ada"', "on: ada", "from: me"):
-        assert parse(pasted, history.state) == parse(pasted.replace(":", ""), history.state)
+        typed, plain = (parse(each, history.state).clauses for each in (pasted, pasted.replace(":", "")))
+        assert [clause[:2] for clause in typed] == [clause[:2] for clause in plain]
+
+
+def test_only_plain_words_may_be_missing_from_a_ranked_result() -> None:
+    query = parse('Wi-Fi "is down" «now» -cable from:zoe is:open --dry-run ? print*', ChatState())
+    assert {word: len(clauses) for word, clauses in query.words.items()} == {"Wi-Fi": 1, "--dry-run": 2, "print*": 1}
+    assert list(query.words) == ["Wi-Fi", "--dry-run", "print*"]
+    assert {clause.patterns[0] for clause in query.strict_clauses} == {b" is down ", b" now ", b" cable ", b" :uzoe "}
 
 
 @pytest.mark.parametrize(

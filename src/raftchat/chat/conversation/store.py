@@ -138,6 +138,13 @@ class Conversation(TablePart):
         ids = self.rows.others(self.rooms.get(key, 0), 0, PINNED)
         return ids[bisect_left(ids, self._dead.below(key)) :]
 
+    def is_pinned(self, key: bytes, message_id: int) -> bool:
+        return self.rows.has(self._room_of(key, message_id), message_id, PINNED, 0)
+
+    def emoji(self) -> Iterable[str]:
+        """At least all emoji with which anybody has reacted, in any room."""
+        return self._tags
+
     def replies(self, key: bytes, root: int) -> Sequence[int]:
         """IDs, ascending."""
         return self.rows.others(self._room_of(key, root), root, REPLY)

@@ -33,11 +33,9 @@ def parse_search(
     zone = zone or zone_named(services.replica.state.profiles.of(session.account.id).time_zone if session else "")
     try:
         account, people = session.account if session else None, services.visibility.people(session)
-        wanted = language.parse(text, services.replica.state, account, zone, people, match)
+        return language.parse(text, services.replica.state, account, zone, people, match)
     except language.BadQuery as error:
         raise as_problem(error) from None
-    wanted.include_link_titles()
-    return wanted
 
 
 async def search_page(

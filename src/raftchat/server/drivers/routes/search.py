@@ -45,9 +45,11 @@ _WORDS = api.query(
     "q",
     {"type": "string", "minLength": 1, "maxLength": language.QUERY_MAX_CHARACTERS},
     f'At most {language.PARTS_MAX} of: a word, `"a phrase"`, `begin*`, `*end`, `from:zoe`, `from:me`, `in:general`,'
-    " `in:@zoe` (the direct room with her), `mentions:zoe`, `mentions:me`, `has:file`, `has:link`, `thread:ID`;"
-    " each of these with `-` in front; `on:2026-12-01`, and `before:` and `after:`, which exclude that day."
-    " All must hold, but of several `from:` or `in:` only one. A name that no account has is taken for a display name.",
+    " `in:@zoe` (the direct room with her), `mentions:zoe`, `mentions:me`, `has:file`, `has:link`, `has:replies`,"
+    " `has::eyes:` or `has:👀` (a reaction), `is:pinned`, `is:open`, `is:done`, `assignee:zoe`,"
+    " `assignee:me`, `thread:ID`; each of these with `-` in front; `on:2026-12-01`, and `before:` and `after:`, which"
+    " exclude that day. All must hold, but of several `from:`, `in:` or `assignee:` only one. A name that no account"
+    " has is taken for a display name.",
 )
 _MATCH = api.query(
     "match",
