@@ -226,6 +226,7 @@ export type Answers = {
     "team/dns": DnsReport;
     "team/emoji": Emoji[];
     "team/factors": FactorRuleStatus;
+    "team/file-texts": FileTexts;
     "team/former-domains": FormerDomain[];
     "team/groups": Group[];
     "team/health": ClusterHealth;
@@ -920,6 +921,13 @@ export type File = {
   Waveform?: number[];
 };
 
+export type FileTexts = {
+  Searchable: number;
+  Waiting: number;
+  WithoutText: number;
+  IsListing: boolean;
+};
+
 export type FormerDomain = {
   Name: string;
   Watched: boolean;
@@ -941,6 +949,12 @@ export type Found = {
   RemindAt?: string;
   Corrections?: Record<string, string>;
   IsNote?: boolean;
+  InFiles?: {
+    Hash: string;
+    Name: string;
+    Passage: string;
+    Marks: number[][];
+  }[];
 };
 
 export type FrameProblem = {
@@ -2302,6 +2316,7 @@ export type TeamPush = {
 
 export type TeamSettings = {
   KeepOnDevices: boolean;
+  SearchInFiles?: boolean;
 };
 
 export type TeamState = {

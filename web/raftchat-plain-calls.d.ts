@@ -1015,6 +1015,14 @@ export class PlainCalls {
   }): Promise<api.Answers["POST"]["me/link-previews"]>;
 
   /**
+   * How many files were read for search. `GET /team/file-texts`
+   *
+   * For administrators. A file counts once for each message that shows it. All numbers are 0 while `SearchInFiles`
+   * of `/team/settings` is off.
+   */
+  fileTexts(): Promise<api.Answers["GET"]["team/file-texts"]>;
+
+  /**
    * Find people by a part of their name, display name or title. `GET /me/people`
    *
    * For every account. Disabled accounts are left out. External people find those in their rooms.
@@ -2493,6 +2501,11 @@ export class PlainCalls {
   setTeamSettings(options?: {
     /** The web client may keep recent messages on people's devices. At first `true`. */
     keepOnDevices?: boolean;
+    /**
+     * The text of documents is read, so that search finds it. Turning this off erases what was read, and turning it
+     * on reads all files again. At first `true`.
+     */
+    searchInFiles?: boolean;
   }): Promise<api.Answers["PUT"]["team/settings"]>;
 
   /**

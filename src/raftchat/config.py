@@ -346,6 +346,12 @@ class Config:
     """A mail that takes more CPU time to read is posted only with its beginning and its original."""
     mail_read_memory_max_bytes: int = 512 * MIB
     """The same for memory, of which a mail also gets at most 3/4 of what is free. A worker reads one at a time."""
+    file_text_max_bytes: int = 192 * KIB
+    """Text of one file that search knows. Two thirds are its beginning, and the rest its further words, each once."""
+    file_read_cpu_max_s: int = 10
+    """Of a file that takes more CPU time to read, search knows only what was read by then."""
+    file_read_memory_max_bytes: int = 192 * MIB
+    """The same for memory, of which a file also gets at most 3/4 of what is free. A cluster reads one at a time."""
     page_limit_default: int = 100
     """Messages on a page without `limit`."""
     page_limit_max: int = 1000

@@ -16,7 +16,7 @@ from raftchat.personal_data.account import EXPORTED_FIELDS
 from tests.support.repository import ROOT
 
 ROWS = {
-    "Messages": "rooms changes answers purges preview_requests link_previews bot_places built_in_calls",
+    "Messages": "rooms changes answers purges preview_requests link_previews bot_places built_in_calls file_texts",
     "[Mails into rooms](../programs/mail.md)": "mail_threads",
     "Reactions": "conversation",
     "Tasks": "tasks",
@@ -37,7 +37,9 @@ IMPERSONAL = """
     offsite_copies dismissals restart_turns time_corrections team_settings default_rooms audit_limit mail_settings
     bucket expired_rooms due_notices migrations rung_alerts
 """
-OUTLAST_ACCOUNTS = "rooms changes answers purges link_previews topics room_settings emoji downloads mail_threads"
+OUTLAST_ACCOUNTS = """
+    rooms changes answers purges link_previews topics room_settings emoji downloads mail_threads file_texts
+"""
 """The parts with personal data that the deletion of an account leaves alone. The page says that these stay."""
 PERSONAL_FILES = "log/ snapshots/ files/ incoming/"
 """They hold the state, and the deadline for erasing covers them."""

@@ -22,7 +22,7 @@ from raftchat.chat.bots.bots import create_bot
 from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.cluster import dismissals, domain, domain_names, health, join_tokens
 from raftchat.chat.cluster.offsite import NoteOffsite
-from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.commands import KIND_DELETE, KIND_POST, Command
 from raftchat.chat.conversation.nudges import KIND_NUDGE
 from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms import sections, settings
@@ -39,6 +39,7 @@ from raftchat.chat.team.settings import ChangeTeamSettings
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
+from tests.support.chat.file_text_commands import about_file_texts
 from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
@@ -132,7 +133,7 @@ class RoomClient(Client):
             batch.append(self._about_a_call(state, random.choice(sessions)[0]))
         if all(node.maintenance.state.level >= 7 for node in simulation.up()):
             batch += self._about_a_task()
-            batch.append(self._about_a_nudge())
+            batch += self._about_a_nudge(), self._about_a_file()
         if sessions and all(node.maintenance.state.level >= 7 for node in simulation.up()):
             state, session = random.choice(simulation.up()).maintenance.state, random.choice(sessions)
             change = random.choice(about_notes(random, state, self._room().encode(), session[0]))
@@ -156,6 +157,14 @@ class RoomClient(Client):
         account = self._random.choice(self._simulation.account_client.accounts)
         commands = about_nudges(self._random, state, account, self._room().encode())
         command = self._random.choice([each for each in commands if each.kind == KIND_NUDGE])
+        self.tries.append(Post(len(self.tries) + 1, record=pack(*command)))
+        return self.tries[-1]
+
+    def _about_a_file(self) -> Post:
+        """Other clients post and delete, because they tell the checkers of it."""
+        state = self._random.choice(self._simulation.up()).maintenance.state
+        commands = about_file_texts(self._random, state, self._room().encode())
+        command = self._random.choice([each for each in commands if each.kind not in (KIND_POST, KIND_DELETE)])
         self.tries.append(Post(len(self.tries) + 1, record=pack(*command)))
         return self.tries[-1]
 

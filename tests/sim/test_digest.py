@@ -168,7 +168,7 @@ COMMANDS += (
 )
 COMMANDS += (bucket.Claim("https://s3.example.org/chat", "team", 0, "claim", "", 0, 1000).command(),)
 ONLY_ROWS = ["saved", "threads", "mail_threads"]
-STATELESS = ["clock", "restores", "time_corrections", "downloads", "migrations"]
+STATELESS = ["clock", "restores", "time_corrections", "downloads", "file_texts", "migrations"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
 
 

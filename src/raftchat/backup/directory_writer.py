@@ -26,6 +26,7 @@ from raftchat.chat.errors import NewerState
 from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys
 from raftchat.chat.migrations import rules
+from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.common.units import format_size
 from raftchat.config import Config
@@ -245,7 +246,7 @@ class DirectoryWriter:
         groups = self._groups([*candidate.base, *candidate.tail])
         total = sum(segment.size_bytes for group in groups for segment in group)
         done = records = 0
-        floors, changes = state.rooms.floors(), state.changes
+        kept = references_of(state)
         made: list[_log.Segment] = []
         for group in groups:
             begun = done
@@ -253,13 +254,13 @@ class DirectoryWriter:
             def on_progress(part: int, _: int, begun: int = begun) -> None:
                 self._on_progress(begun + part, total)
 
-            edits = changes.edits_between(group[0].base_index, group[-1].last_index)
+            edits = kept.texts_between(group[0].base_index, group[-1].last_index)
             compacted = _log.compact(
                 self._log_directory,
                 group,
-                floors,
+                kept.floors,
                 new_segment_id=self._cluster.new_segment_id,
-                blanked=changes.ids_between(group[0].base_index, group[-1].last_index),
+                blanked=kept.changes.ids_between(group[0].base_index, group[-1].last_index),
                 edits=edits,
                 on_progress=on_progress,
             )

@@ -17,6 +17,7 @@ from raftchat.backup.segment_repair import Gap, records
 from raftchat.chat.apply import Source, advance, apply_command, apply_runs
 from raftchat.chat.commands import (
     KIND_EDIT,
+    KIND_FILE_TEXT,
     KIND_POST,
     KIND_REMOVE_ROOM,
     KIND_TRIM,
@@ -26,6 +27,7 @@ from raftchat.chat.commands import (
 )
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import MessageDeleted
+from raftchat.chat.files.text_rows import WAITING
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, OpenToAll, RoomAct
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
@@ -105,6 +107,7 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
     found: dict[bytes, _RoomTotals] = {}
     changed, texts = set(), set()
     rooms, changes = state.rooms, state.changes
+    lost_file_texts = set(state.files.texts.entries_between(1, state.applied_index))
     were_changed = dict(changes.all())
     lost = {number: key for part in state.parts() for number, key in part.messages() if not state.dead.has(key, number)}
     for segment in segments:
@@ -112,6 +115,8 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
             if kind == KIND_EDIT:
                 if changes.message_changed_by(index) is not None:
                     texts.add(index)
+            elif kind == KIND_FILE_TEXT:
+                lost_file_texts.discard(index)
             elif kind == KIND_POST and (room := rooms.get(key)) is not None and index >= room.floor:
                 totals = found.get(key)
                 if totals is None:
@@ -135,6 +140,8 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
         elif change.deleted or change.entry not in texts:
             changes.set(number, change._replace(deleted=True))
             lost[number] = change.key
+    for text in filter(None, map(state.files.texts.at, sorted(lost_file_texts))):
+        state.files.texts.put(text._replace(entry=WAITING))
     for number in sorted(lost, reverse=True):
         state.tell(MessageDeleted(lost[number], number, state.applied_index))
     return state.copy()

@@ -21,6 +21,7 @@ KIND_REMOVE_ROOM = 18
 KIND_RETENTION = 19
 KIND_EDIT = 21
 KIND_DELETE = 22
+KIND_FILE_TEXT = 150
 KINDS_IN_RUNS = (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP)
 """Applied in runs. Every other kind is a command, and is applied alone."""
 _Index = Annotated[int, Meta(ge=1)]

@@ -60,6 +60,7 @@ from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.errors import NewerState
 from raftchat.chat.files.bucket import Bucket
 from raftchat.chat.files.state import Files
+from raftchat.chat.files.texts import FileTexts
 from raftchat.chat.files.tickets import Tickets
 from raftchat.chat.hooks.mail_threads import MailThreads
 from raftchat.chat.hooks.registry import Hooks
@@ -201,6 +202,7 @@ class ChatState:
     nudges: Nudges
     notes: Notes
     mail_threads: MailThreads
+    file_texts: FileTexts
     migrations: Migrations
 
     def __init__(self) -> None:

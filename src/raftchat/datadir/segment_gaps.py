@@ -26,7 +26,8 @@ _HEADER = Struct("<QQI4xQQ")
 """Of a record: checksum, synced, body size, index, term."""
 _KIND_AT = 20
 _KIND_EDIT = 21
-_KINDS_OF_COMPACTED = (KIND_POST, _KIND_EDIT)
+_KIND_FILE_TEXT = 150
+_KINDS_OF_COMPACTED = (KIND_POST, _KIND_EDIT, _KIND_FILE_TEXT)
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,8 +7,9 @@ data.
 from cpython.buffer cimport PyBUF_SIMPLE, PyBuffer_Release, PyObject_GetBuffer
 from libc.stdint cimport uint64_t
 
+from raftchat.log.kept cimport holds_text
 from raftchat.log.record cimport (
-    FINE, HEADER_BYTES, INDEX, KIND_EDIT_, KIND_POST_, NOT_A_COMMAND, Fault, Record, Salt, hash_function, reason_of,
+    FINE, HEADER_BYTES, INDEX, NOT_A_COMMAND, Fault, Record, Salt, hash_function, reason_of,
     record_fault, record_size, salt_start
 )
 
@@ -40,7 +41,7 @@ def walk(data, place, uint64_t segment_id, uint64_t last_index, bint gaps=False)
                 if fault == FINE and gaps:
                     if record.index < index or record.index > last_index:
                         fault = INDEX
-                    elif record.kind != KIND_POST_ and record.kind != KIND_EDIT_:
+                    elif not holds_text(record.kind):
                         fault = NOT_A_COMMAND
                 if fault != FINE:
                     break

@@ -14,6 +14,7 @@ from libc.string cimport memcmp, memcpy, memset
 
 from raftchat.log.header cimport COMPACTED_HEADER_SIZE, pack_header, segment_path
 from raftchat.log.index cimport index_path
+from raftchat.log.kept cimport holds_text
 from raftchat.log.mapping cimport Descriptor, hold
 from raftchat.log.record cimport (
     FINE, HEADER_BYTES, INDEX, KIND_EDIT_, KIND_POST_, Fault, HashFunction, Record, Salt, hash_function, reason_of,
@@ -267,9 +268,7 @@ cdef int copy_live(
                             break
                         if blanked.contains(record.index):
                             writer.blank_last(size)
-                elif (
-                    record.kind == KIND_EDIT_ and edits.contains(record.index) and not writer.take(record, size, &salt)
-                ):
+                elif holds_text(record.kind) and edits.contains(record.index) and not writer.take(record, size, &salt):
                     full = True
                     break
                 term = record.term
@@ -294,8 +293,8 @@ def compact(str directory, segments, floors, *, new_segment_id, blanked=(), edit
     GIL.
 
     A post is live if `floors` has its key and its index is not below that floor. Posts in `blanked` lose their text. Of
-    the other records only those in `edits` are kept. Both are ascending indexes. `size_bytes`: the most that the
-    file will have, if known. It may then be made from a part of the ballast.
+    the edits and texts of files, only those in `edits` are kept. Both are ascending indexes. `size_bytes`: the most
+    that the file will have, if known. It may then be made from a part of the ballast.
 
     `on_progress(bytes done, bytes in all)` is called every MiB and may sleep or raise. Raises CorruptLog, OSError, and
     ValueError for 2**32 entries or more; then no file remains.

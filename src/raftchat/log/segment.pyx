@@ -9,8 +9,9 @@ from libc.string cimport memcpy
 
 from raftchat.log.header cimport COMPACTED_HEADER_SIZE, SEGMENT_HEADER_SIZE, pack_header, read_header, segment_path
 from raftchat.log.mapping cimport Descriptor, hold, map_file
+from raftchat.log.kept cimport holds_text
 from raftchat.log.record cimport (
-    FINE, HEADER_BYTES, HEADER_CUT, INDEX, KIND_EDIT_, KIND_POST_, NOT_A_COMMAND, Fault, are_consecutive, entry_of,
+    FINE, HEADER_BYTES, HEADER_CUT, INDEX, NOT_A_COMMAND, Fault, are_consecutive, entry_of,
     hash_function, reason_of, record_fault, record_size, salt_start
 )
 
@@ -368,7 +369,7 @@ cdef class Segment:
                     if fault == FINE and compacted:
                         if not index <= record.index <= last_index:
                             fault = INDEX
-                        elif record.kind != KIND_POST_ and record.kind != KIND_EDIT_:
+                        elif not holds_text(record.kind):
                             fault = NOT_A_COMMAND
                     if fault != FINE:
                         break

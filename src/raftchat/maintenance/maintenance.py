@@ -277,7 +277,7 @@ class Maintenance:
         while state.applied_index < last_index:
             stop = min(last_index, state.applied_index + SLICE_ENTRIES)
             first_index, before = state.applied_index + 1, state.rooms.size_bytes
-            had_dead_rows = bool(state.dead)
+            had_dead_rows, removed_texts = bool(state.dead), state.files.texts.removals
             self._source.begin()
             advance(state, self._source, state.applied_index + 1, stop)
             if self._source.memberships:
@@ -287,7 +287,9 @@ class Maintenance:
             removed_bytes = before + self._source.post_bytes - state.rooms.size_bytes + changed
             if removed_bytes or had_dead_rows:
                 self._tables.note_removal()
-            self._reclaim.applied(self._source.post_bytes, removed_bytes, self._source.erasing)
+            # `MaxFileBytes` removes the text of a file by a post or a policy, which otherwise erase nothing.
+            erasing = self._source.erasing + state.files.texts.removals - removed_texts
+            self._reclaim.applied(self._source.post_bytes, removed_bytes, erasing)
             self.counters.applied_index, self.counters.live_bytes = state.applied_index, state.rooms.size_bytes
             self._clock.pause()
 

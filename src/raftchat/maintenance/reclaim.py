@@ -185,7 +185,9 @@ class Reclaim:
                     ):
                         # The amount is unknown. An extra snapshot is better than a gigabyte that is never reclaimed.
                         self._older.removed_bytes += self._worth_bytes
-                    elif older.kept.oldest_table not in (None, newest.kept.oldest_table):
+                    elif older.kept.oldest_table not in (None, newest.kept.oldest_table) or (
+                        older.kept.count_between(1, older.index) != newest.kept.count_between(1, older.index)
+                    ):
                         self._older.erasing += 1
                     else:
                         between = [one for one in view.segments[:-1] if older.index < one.last_index <= newest.index]
@@ -291,13 +293,13 @@ class Reclaim:
             name = (segment.sequence, segment.revision)
             if name in known and name not in self._live:
                 with self._retries.attempt("compaction", unreadable, [segment]):
-                    edits = kept.changes.edits_between(segment.base_index, segment.last_index)
+                    edits = kept.texts_between(segment.base_index, segment.last_index)
                     live_bytes = self._files.live_bytes(segment, kept.floors, edits)
                     self._live[name] = live_bytes, self._files.used_bytes(segment)
                 self._clock.pause()
 
     def _forget(self, segments: Sequence[Segment], before: SnapshotReferences, kept: SnapshotReferences) -> None:
-        """Invalidate the live sizes of segments that lost edits, or lie between a room's old and new floor. For a
+        """Invalidate the live sizes of segments that lost texts, or lie between a room's old and new floor. For a
         removed room, that range has no end. New rooms do not affect the segments already counted."""
         bases = [segment.base_index for segment in segments]
         begin, end = [0] * (len(segments) + 1), [0] * (len(segments) + 1)
@@ -310,7 +312,7 @@ class Reclaim:
         for at, segment in enumerate(segments):
             open_ranges += begin[at] - end[at]
             bounds = segment.base_index, segment.last_index
-            if open_ranges or kept.changes.count_between(*bounds) != before.changes.count_between(*bounds):
+            if open_ranges or kept.count_between(*bounds) != before.count_between(*bounds):
                 self._live.pop((segment.sequence, segment.revision), None)
 
     def _drop(self, segments: Sequence[Segment]) -> None:
@@ -326,7 +328,7 @@ class Reclaim:
     def _rewrite(self, segments: Sequence[Segment], kept: SnapshotReferences, unreadable: set[Name]) -> None:
         first_index, last_index = segments[0].base_index, segments[-1].last_index
         blanked = kept.changes.ids_between(first_index, last_index)
-        edits = kept.changes.edits_between(first_index, last_index)
+        edits = kept.texts_between(first_index, last_index)
         began_ms = self._clock.monotonic_ms()
         with self._retries.attempt("compaction", unreadable, segments):
             compacted = self._files.compact(segments, kept.floors, blanked, edits)

@@ -11,6 +11,7 @@
 | `_runs.pyx`, `index_file.py` | write and read a segment's term index (docs/dev/log-format.md) |
 | `indexer.py` | keeps the indexes of a log up to date |
 | `_match.pyx`, `find.py` | search a log, newest first |
+| `in_files.py`, `file_passages.py` | find messages by the text inside their files, and quote that |
 | `notes.py` | searches the notes of rooms, which are not in the log |
 | `keyword_patterns.py`, `inflection.py` | turn a keyword into the phrases that ring for it |
 | `_phrases.pyx`, `keywords.py` | find everybody's keywords in a text |

@@ -1,4 +1,4 @@
-"""Compares records with the clauses of a query. `skip` and `among` raise CorruptLog."""
+"""Compares records with the clauses of a query. `indexes`, `skip` and `among` raise CorruptLog."""
 
 from collections.abc import Sequence
 from typing import final
@@ -14,6 +14,9 @@ class Records:
     @property
     def has_damage(self) -> bool:
         """Whether `skip_damaged` or `Matcher.scan` has left out a damaged record."""
+
+    def indexes(self, steps: bytes, candidates: bytes) -> list[int]:
+        """The log indexes of a run's candidates (a bit for each record). It reads only headers, and checks none."""
 
     def skip_damaged(self, offset: int, index: int, size_bytes: int) -> tuple[int, int]:
         """Like `skip`, but it checks every record, and passes over damaged ones."""

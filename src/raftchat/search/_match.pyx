@@ -60,6 +60,19 @@ cdef class Records:
             offset += ALIGNMENT_BYTES
         return offset
 
+    def indexes(self, bytes steps not None, bytes candidates not None):
+        cdef const uint32_t *offsets = <const uint32_t *>PyBytes_AS_STRING(steps)
+        cdef const uint8_t *bits = candidates
+        cdef size_t number, offset, records = min(<size_t>len(candidates) * 8, len(steps) // sizeof(uint32_t) * STEP)
+        found = []
+        for number in range(records):
+            if bits[number // 8] >> (number % 8) & 1:
+                offset = <size_t>offsets[number // STEP] << 3
+                for _ in range(number % STEP):
+                    offset += record_size(self.at(offset, False))
+                found.append(self.at(offset, False).index)
+        return found
+
     def skip_damaged(self, size_t offset, uint64_t index, size_t size_bytes):
         cdef size_t stop = min(self.size, offset + size_bytes)
         cdef const Record *record

@@ -10,8 +10,9 @@ from libc.string cimport memchr, memcmp, memcpy, memset, strlen
 from posix.mman cimport MAP_ANONYMOUS, MAP_FAILED, MAP_PRIVATE, PROT_READ, PROT_WRITE, mmap, munmap
 from posix.resource cimport PRIO_PROCESS, getpriority, setpriority
 
+from raftchat.log.kept cimport holds_text
 from raftchat.log.record cimport (
-    FINE, KIND_EDIT_, KIND_POST_, TOO_LARGE, Fault, HashFunction, Record, Salt, hash_function, reason_of, record_fault,
+    FINE, TOO_LARGE, Fault, HashFunction, Record, Salt, hash_function, reason_of, record_fault,
     record_size, salt_start
 )
 from raftchat.search._terms cimport EACH_BYTE, TOP_BITS, Terms, memmem, read_terms, trailing_zeros
@@ -255,7 +256,7 @@ cdef bint collect(Build *build) noexcept nogil:
     build.fault = record_fault(record, build.end - build.offset, &build.salt, 0, 0, 0)
     if build.fault != FINE:
         return False
-    if record.kind == KIND_POST_ or record.kind == KIND_EDIT_:
+    if holds_text(record.kind):
         if not read_terms(&build.text, record, True):
             build.no_memory = True
             return False

@@ -11,6 +11,7 @@ from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc
 from libc.string cimport memchr, memcmp, memcpy, strlen, strncasecmp
 
+from raftchat.log.kept cimport KIND_FILE_TEXT_
 from raftchat.log.record cimport HEADER_BYTES, KIND_EDIT_
 
 from raftchat.search.folding import BREAK, JOIN, fold
@@ -405,6 +406,10 @@ cdef void put_string(Terms *terms, Text member, Text name, Text text, bint with_
             put_words(terms, text)
             put(terms, b": ")
             put_spellings(terms, text)
+    elif with_words and (equals(member, b"Name") or equals(member, b"Text") or equals(member, b"Words")):
+        put_words(terms, text)          # Only the text of a file has these members.
+        put(terms, b": ")
+        put_spellings(terms, text)
 
 
 cdef void put_link_title(Terms *terms, Text title) noexcept nogil:
@@ -443,13 +448,15 @@ cdef void put_value(Terms *terms, const char *at, const char *end, bint with_wor
 
 
 cdef bint read_terms(Terms *terms, const Record *record, bint with_words) noexcept nogil:
-    """Replace `terms` by those of a valid post or edit. False: no memory."""
+    """Replace `terms` by those of a valid post, edit or text of a file. False: no memory."""
     cdef const char *key = <const char *>record + HEADER_BYTES
     if not begin(terms, record.body_size):
         return False
     put_field(terms, b":r", Text(key, record.key_size), True)
     if record.kind == KIND_EDIT_:
         put(terms, b":edit ")
+    elif record.kind == KIND_FILE_TEXT_:
+        put(terms, b":text ")
     put_value(terms, key + record.key_size + record.meta_size, key + record.body_size, with_words)
     return True
 

@@ -8,7 +8,8 @@ from collections.abc import Iterator
 from itertools import groupby
 
 from raftchat.chat.state import ChatState
-from raftchat.search.find import Reader, Search
+from raftchat.search.find import Search
+from raftchat.search.index_file import Reader
 from raftchat.search.query import Query
 
 

@@ -2,6 +2,7 @@
 
 An edit is indexed where it lies, which is after its post. The search goes from the newest entry to the oldest, so it
 has seen a message's edits when it reaches the post. The state tells which of these records holds the present text.
+The messages that match by their files are found before all others (`in_files.py`).
 
 A search fails if it comes to a damaged record, which might have matched. The index leads most searches past it.
 
@@ -11,39 +12,29 @@ Does not know clocks or event loops. State and log may change between two steps.
 from __future__ import annotations
 
 import heapq
-import logging
 from bisect import bisect_left
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import AbstractContextManager
 from functools import partial
 from math import inf
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 import orjson
 
 from raftchat._log import CorruptLog, Mapped, pack
 from raftchat.chat.commands import parse_change
-from raftchat.chat.entries import Entry
 from raftchat.chat.state import ChatState
 from raftchat.search._match import Matcher, Records
 from raftchat.search._runs import Damaged
 from raftchat.search.filters import passes
-from raftchat.search.index_file import IndexFile, Run, after, open_index
+from raftchat.search.in_files import InFiles
+from raftchat.search.index_file import IndexFile, Reader, Run, after, discard_index, open_index, runs_of
 from raftchat.search.query import IS_EDIT, Query
-
-log = logging.getLogger(__name__)
 
 STEP_BYTES = 32 * 1024
 """Records that are compared in one step."""
 
 Hits = Sequence[tuple[int, bytes, bool]]
-
-
-class Reader(Protocol):
-    """The part of `_log.LogReader` that is needed."""
-
-    def mapped(self, last_index: int) -> list[Mapped]: ...
-    def entries(self, first_index: int, last_index: int, max_bytes: int = ...) -> Sequence[Entry]: ...
 
 
 class Found(NamedTuple):
@@ -84,6 +75,8 @@ def first_index_dated(reader: Reader, state: ChatState, time_ms: int) -> int:
 class Search:
     """Exhaust or close `steps()`, then take `found()`. Everything raises the log's read errors."""
 
+    _is_newest_first = True
+
     def __init__(
         self,
         reader: Reader,
@@ -93,9 +86,13 @@ class Search:
         *,
         before: int,
         limit: int,
+        in_files: bool = False,
         index_of: Callable[[Mapped], AbstractContextManager[IndexFile]] = open_index,
     ) -> None:
-        """Looks for the `limit` newest messages with an ID below `before`, in the rooms whose key `sees` accepts."""
+        """Looks for the `limit` newest messages with an ID below `before`, in the rooms whose key `sees` accepts.
+
+        `in_files`: the text inside a message's files counts as its own.
+        """
         self._reader = reader
         self._state = state
         self._clauses = query.clauses
@@ -104,6 +101,7 @@ class Search:
         self._step_bytes = STEP_BYTES // (1 + sum(len(each.variants) for each in query.clauses))
         self._not_by = None if query.not_by is None else b'"User":%b,' % orjson.dumps(query.not_by)
         self._sees = sees
+        self._in_files = in_files
         self._limit = limit
         self._index_of = index_of
         self._last_index = last_index = state.applied_index
@@ -133,6 +131,7 @@ class Search:
         return self.resume_before != self._before
 
     def steps(self) -> Generator[None]:
+        yield from self._search_files()
         for segment in reversed(self._reader.mapped(self._last_index) if self._first_id < self._before else ()):
             if self._is_done(segment.last_index):
                 break
@@ -167,6 +166,19 @@ class Search:
         # It was edited during this search.
         edits = self._reader.entries(change.entry, change.entry)
         return any(self._matcher.matches(pack(edit.kind, edit.key, edit.value)) for edit in edits)
+
+    def _search_files(self) -> Iterator[None]:
+        if not self._in_files:
+            return
+        files = InFiles(self._reader, self._state, self._clauses, range(self._first_id, self._before))
+        yield from files.steps(self._index_of)
+        for id, key in sorted(files.candidates.items(), reverse=self._is_newest_first):
+            if len(self._best) == self._limit:
+                return
+            version = self._state.changes.version_of(id)
+            if self.is_current(Found(id, key, version)) and files.matches(id, version):
+                self._take(version, key, version != id)
+            yield
 
     def _is_done(self, index: int) -> bool:
         """Whether entries up to this index can add nothing."""
@@ -269,17 +281,3 @@ def pieces_of(
         # A piece may have damaged records only.
         yield offset, stop, first_index, max(first_index, next_index - 1)
         offset, first_index = stop, next_index
-
-
-def runs_of(segment: Mapped, index: IndexFile) -> list[Run]:
-    """Return the runs of a segment's term index. A damaged index is discarded, and has none."""
-    try:
-        return index.runs(segment)
-    except Damaged as error:
-        discard_index(segment, index, error)
-        return []
-
-
-def discard_index(segment: Mapped, index: IndexFile, error: Damaged) -> None:
-    log.warning("The term index of a segment is corrupt and will be rebuilt: %s", error, extra={"path": segment.path})
-    index.discard()

@@ -7,19 +7,23 @@ keep nothing between two searches, so there is nothing to invalidate and no dele
 from __future__ import annotations
 
 import contextlib
+import logging
 import os
 import unicodedata
 from collections.abc import Callable, Iterator, Sequence
 from struct import Struct
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
 from xxhash import xxh3_64_intdigest
 
 from raftchat._log import TERMS_SUFFIX, Mapped
+from raftchat.chat.entries import Entry
 from raftchat.datadir.bad_sectors import reading
 from raftchat.search import _runs
 from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged
 from raftchat.search.query import Clause
+
+log = logging.getLogger(__name__)
 
 VERSION = 5
 _MAGIC = b"rc-trm\n"
@@ -33,6 +37,13 @@ _WIDE_CLAUSES_MAX = 4
 
 Read = Callable[[int, int], bytes]
 """(offset, size) → bytes of an index file; fewer at its end."""
+
+
+class Reader(Protocol):
+    """The part of `_log.LogReader` that is needed."""
+
+    def mapped(self, last_index: int) -> list[Mapped]: ...
+    def entries(self, first_index: int, last_index: int, max_bytes: int = ...) -> Sequence[Entry]: ...
 
 
 class Run(NamedTuple):
@@ -208,3 +219,17 @@ def open_index(segment: Mapped) -> Iterator[IndexFile]:
 def after(segment: Mapped, runs: Sequence[Run]) -> tuple[int, int]:
     """The offset and lowest index of the first record that these runs do not cover."""
     return (runs[-1].end, runs[-1].last_index + 1) if runs else (segment.start, segment.base_index)
+
+
+def runs_of(segment: Mapped, index: IndexFile) -> list[Run]:
+    """Return the runs of a segment's term index. A damaged index is discarded, and has none."""
+    try:
+        return index.runs(segment)
+    except Damaged as error:
+        discard_index(segment, index, error)
+        return []
+
+
+def discard_index(segment: Mapped, index: IndexFile, error: Damaged) -> None:
+    log.warning("The term index of a segment is corrupt and will be rebuilt: %s", error, extra={"path": segment.path})
+    index.discard()

@@ -13,8 +13,8 @@ from collections.abc import Generator, Iterator
 from raftchat._log import CorruptLog, Mapped
 from raftchat.search._match import Records
 from raftchat.search._runs import Damaged
-from raftchat.search.find import Found, Hits, Search, discard_index, pieces_of, runs_of
-from raftchat.search.index_file import IndexFile, Run, after
+from raftchat.search.find import Found, Hits, Search, pieces_of
+from raftchat.search.index_file import IndexFile, Run, after, discard_index, runs_of
 from raftchat.search.query import IS_EDIT
 
 _WINDOW_RECORDS = 512
@@ -29,6 +29,7 @@ class OldestFirst(Search):
     The heap `_best` has negated IDs, so that the newest message is the first to leave it.
     """
 
+    _is_newest_first = False
     _searched: int | None = 0
     """The ID up to which all messages have been searched, or None once the search is complete."""
     _only_edits = False
@@ -44,6 +45,7 @@ class OldestFirst(Search):
         return self._searched is None or self._searched >= self._first_id
 
     def steps(self) -> Generator[None]:
+        yield from self._search_files()
         segments = self._reader.mapped(self._last_index) if self._first_id < self._before else []
         for only_edits in (True, False) if self._state.changes else (False,):
             self._only_edits = only_edits

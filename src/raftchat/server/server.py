@@ -66,6 +66,7 @@ from raftchat.server.jobs.closing import Closing
 from raftchat.server.jobs.domain.http_port import HttpPort
 from raftchat.server.jobs.domain.https_port import HttpsPort
 from raftchat.server.jobs.domain.ordering import Ordering
+from raftchat.server.jobs.file_texts import FileTextJob
 from raftchat.server.jobs.health.watch import HealthWatch
 from raftchat.server.jobs.link_previews import LatePreviews
 from raftchat.server.jobs.mail.mails import Mails
@@ -114,6 +115,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     AnswerDuties: "ending abandoned answers",
     NudgeSender: "reminding those who have not answered",
     LatePreviews: "adding previews of links",
+    FileTextJob: "reading the text of files",
     CallLines: "writing the lines of calls",
     Ringing: "ringing for urgent messages",
     Ordering: "ordering certificates",
@@ -133,6 +135,7 @@ _WRITING_UNASKED = (
     AnswerDuties,
     NudgeSender,
     LatePreviews,
+    FileTextJob,
     CallLines,
     Ringing,
     Ordering,

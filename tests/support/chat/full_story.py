@@ -65,6 +65,7 @@ from tests.support.chat.account_story import DAY_MS
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
+from tests.support.chat.file_text_commands import about_file_texts
 from tests.support.chat.identity_commands import about_externals, about_factors, about_suspensions
 from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.note_commands import about_notes
@@ -165,6 +166,7 @@ class FullStory(Story):
         groups += [lambda: about_urgent(random, self.state, self.key)] * 3 * (level >= 7)
         groups += [lambda: about_nudges(random, self.state, self.account, self.key)] * 2 * (level >= 7)
         groups += [lambda: about_notes(random, self.state, self.key, self.account)] * 2 * (level >= 7)
+        groups += [lambda: about_file_texts(random, self.state, self.key)] * 2 * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)
         groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
         groups += [lambda: about_bucket(random, self.state)] * 2 * (level >= 6)

@@ -19,7 +19,16 @@ from tests.support.reference_log.header import (
     index_path,
     segment_path,
 )
-from tests.support.reference_log.records import KIND_EDIT, KIND_POST, BadRecord, blank, key_at, move, read_header
+from tests.support.reference_log.records import (
+    KIND_EDIT,
+    KIND_FILE_TEXT,
+    KIND_POST,
+    BadRecord,
+    blank,
+    key_at,
+    move,
+    read_header,
+)
 from tests.support.reference_log.segment import SegmentFile
 
 SPAN_MAX_ENTRIES = 2**32
@@ -168,7 +177,7 @@ def _living(
             living.append(data[offset : offset + record.size])
             if record.index in blanked:
                 living[-1] = blank(living[-1], header.segment_id)
-        elif record.kind == KIND_EDIT and record.index in edits:
+        elif record.kind in (KIND_EDIT, KIND_FILE_TEXT) and record.index in edits:
             living.append(data[offset : offset + record.size])
         index, term, time_ms = record.index + 1, record.term, record.time_ms
         offset += record.size

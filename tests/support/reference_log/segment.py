@@ -22,6 +22,7 @@ from tests.support.reference_log.header import (
 from tests.support.reference_log.records import (
     HEADER_LAYOUT,
     KIND_EDIT,
+    KIND_FILE_TEXT,
     KIND_POST,
     RECORD_HEADER_BYTES,
     BadRecord,
@@ -158,7 +159,7 @@ class SegmentFile:
         header = check_record(data, offset, self.header.segment_id, None, term)
         if not index <= header.index <= last_index:
             raise BadRecord("the index is not the expected one")
-        if header.kind not in (KIND_POST, KIND_EDIT):
+        if header.kind not in (KIND_POST, KIND_EDIT, KIND_FILE_TEXT):
             raise BadRecord("its kind is not a command")
         return header
 

@@ -15,6 +15,7 @@ from raftchat import _log
 from raftchat.chat import apply
 from raftchat.chat.retention import retention
 from raftchat.chat.retention.policy import Policy
+from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.snapshot import SegmentName, Snapshot
@@ -111,7 +112,7 @@ class ManualMaintenance:
             self.state.rooms.floors(),
             new_segment_id=self._segment_ids.__next__,
             blanked=self.state.changes.ids_between(sealed[0].base_index, sealed[-1].last_index),
-            edits=self.state.changes.edits_between(sealed[0].base_index, sealed[-1].last_index),
+            edits=references_of(self.state).texts_between(sealed[0].base_index, sealed[-1].last_index),
         )
         raft.log.unlink(raft.log.install(compacted))
         self._indexed.discard(compacted.sequence)

@@ -13,6 +13,7 @@ from raftchat import _log
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
 from raftchat.chat.messages.message import encode_post
+from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.search.find import Search
@@ -77,7 +78,7 @@ class History:
             {key: room.floor for key, room in self.state.rooms.items()},
             new_segment_id=self.new_id,
             blanked=list(dict(changes.all())),
-            edits=changes.edits_between(1, self.state.applied_index),
+            edits=references_of(self.state).texts_between(1, self.state.applied_index),
         )
         self.log.unlink(self.log.install(made))
         self._follow()

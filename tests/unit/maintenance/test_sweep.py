@@ -15,6 +15,7 @@ from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.files.commands import note_upload
+from raftchat.chat.files.texts import NoteFileText
 from raftchat.chat.mail.commands import NoteOutcomes, Outcome, QueueInvite, Result
 from raftchat.chat.mail.settings import SetMail
 from raftchat.chat.messages import orphans
@@ -24,6 +25,7 @@ from raftchat.chat.rooms.access_commands import make_private
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.team.commands import CreateInvite
+from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.config import FEATURE_LEVEL, KIB
 from raftchat.maintenance.reclaim import EMPTY_TRIM
 from raftchat.maintenance.sweep import period_ms
@@ -127,6 +129,42 @@ def file_name(store: Store) -> Removal:
     return lambda: delete(store, number)
 
 
+def share_text(store: Store, text: str, room: bytes = b"r", digest: str = "ab" * 32) -> int:
+    """Post a file, and note its text in a later segment."""
+    file = {"Hash": digest, "Name": "plan.pdf", "Type": "application/pdf", "Size": 10}
+    number = do(store, Command(KIND_POST, room, encode_post("u", "m", {"Files": [file]})))
+    store.fill("stays")
+    do(store, NoteFileText(number, digest, text=text).command(room))
+    store.post("stays", 20)
+    return number
+
+
+def file_text_of_a_deleted_message(store: Store) -> Removal:
+    number = share_text(store, MARKER)
+    return lambda: delete(store, number)
+
+
+def file_text_in_a_removed_room(store: Store) -> Removal:
+    share_text(store, MARKER)
+    return lambda: do(store, remove_room(b"r"))
+
+
+def file_text_of_an_expired_message(store: Store) -> Removal:
+    share_text(store, MARKER)
+    say(store, "newer")
+    return lambda: set_policy(store, Policy(max_messages=1), b"r")
+
+
+def file_text_over_the_limit_of_files(store: Store) -> Removal:
+    share_text(store, MARKER)
+    return lambda: set_policy(store, Policy(max_file_bytes=1), b"r")
+
+
+def file_text_after_turning_it_off(store: Store) -> Removal:
+    share_text(store, MARKER)
+    return lambda: do(store, ChangeTeamSettings.of({"SearchInFiles": False}, by=LOCAL_ADMIN).command())
+
+
 def upload_that_was_never_posted(store: Store) -> Removal:
     age_ms = 2 * DEADLINE_MS
     do(store, note_upload({"Hash": "ab" * 32, "Name": MARKER, "Type": "text/plain", "Size": 1}, age_ms))
@@ -163,12 +201,17 @@ BY_ANY_NODE = [
     room_that_comes_back,
     replaced_topic,
     topic_of_an_empty_room,
+    file_text_in_a_removed_room,
+    file_text_over_the_limit_of_files,
 ]
 BY_THE_LEADER = [
     expired,
     deleted_before_it_expired,
     reaction,
     file_name,
+    file_text_of_a_deleted_message,
+    file_text_of_an_expired_message,
+    file_text_after_turning_it_off,
     upload_that_was_never_posted,
     address_of_an_audit_record,
     recipient_of_an_expired_invite,
@@ -209,6 +252,15 @@ def test_restarts_do_not_postpone_the_deadline_of_a_follower(store: Store, case:
         store.owner.leads = False
         wait(store, DEADLINE_MS / 16)
     assert_swept(store)
+
+
+def test_text_of_a_file_that_is_still_shown_outlasts_the_sweep_of_its_segment(store: Store) -> None:
+    number = share_text(store, "still wanted", b"other", "cd" * 32)
+    removed_room(store)()
+    wait(store, DEADLINE_MS)
+    wait(store := again(store), GRACE_MS)
+    assert_swept(store)
+    assert (len(store.state.files.texts.of_message(number)), b"still wanted" in on_disk(store)) == (1, True)
 
 
 def test_a_node_that_was_down_sweeps_at_once_what_it_missed(store: Store) -> None:

@@ -29,18 +29,28 @@ _REMOVAL_ROWS = 6
 _Listener = Callable[[str], None]
 
 
-def _ignore(digest: str) -> None:
+def _ignore(*_: object) -> None:
     pass
 
 
 class References:
-    def __init__(self, table: Table, on_change: _Listener = _ignore, on_release: _Listener = _ignore) -> None:
-        """`on_change(digest)`: a file got its first reference, or lost its last one. `on_release`: only the latter."""
+    def __init__(
+        self,
+        table: Table,
+        on_change: _Listener = _ignore,
+        on_release: _Listener = _ignore,
+        on_drop: Callable[[int, bytes], None] = _ignore,
+    ) -> None:
+        """`on_change(digest)`: a file got its first reference, or lost its last one. `on_release`: only the latter.
+
+        `on_drop(message_id, digest as bytes)`: a message no longer shows a file.
+        """
         self.files = 0
         self.size_bytes = 0
         self._count = 0
         self._on_change = on_change
         self._on_release = on_release
+        self._on_drop = on_drop
         self._in_room = Keyspace(table, Space.FILES_IN_ROOM)
         self._uses = Keyspace(table, Space.USES_OF_FILE)
         self._by_age = Keyspace(table, Space.MESSAGES_WITH_FILES)
@@ -60,6 +70,10 @@ class References:
     def messages(self) -> Iterator[tuple[int, bytes]]:
         """ID and room key of each message with files."""
         return ((message_id, key) for message_id, key in self._by_age.scan())
+
+    def newest_messages(self, below: int) -> Iterator[tuple[int, bytes]]:
+        """Yield the ID and room key of each message with files below an ID, the newest first."""
+        return ((message_id, key) for message_id, key in self._by_age.scan(stop=(below,), reverse=True))
 
     def by_room(self) -> Iterator[tuple[bytes, Iterable[tuple[Any, ...]]]]:
         """Each room's key, in order, with its rows of message ID, position, digest and size."""
@@ -148,6 +162,8 @@ class References:
             if position in (0, LINK_POSITION):
                 self._by_age.remove(message_id, key)
             self._uses.remove(raw, key, message_id)
+            if raw not in staying:
+                self._on_drop(message_id, raw)
             # A scan steps over removed rows. They gather at the beginning of a room, and fill removed rooms.
             if not any(self._uses.scan(raw, key, reverse=True)):
                 room_bytes -= size_bytes

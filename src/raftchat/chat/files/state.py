@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 from math import inf
 from typing import TYPE_CHECKING, Any
 
+import msgspec
 import orjson
 
 from raftchat.chat.dead_rows import DeadRows
@@ -31,6 +32,7 @@ from raftchat.chat.files.attachments import EXPORTED_PATHS, sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LOGO, NoteUpload, SetPicture
 from raftchat.chat.files.objects import BucketObject, Objects
 from raftchat.chat.files.references import LINK_POSITION, References
+from raftchat.chat.files.text_rows import TextRows
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
@@ -40,6 +42,7 @@ from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.retention.policies import PolicyChanged
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.salvage import SalvageSource
+from raftchat.chat.values import Natural
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:
@@ -64,7 +67,8 @@ class Files(TablePart):
         self.changed: set[str] | None = None
         """If set, collects the files whose `kept_until_ms` may have changed. Too many of them unset it."""
         self.objects = Objects(table, self._on_change)
-        self.references = References(table, self._on_change, self.objects.release)
+        self.texts = TextRows(table)
+        self.references = References(table, self._on_change, self.objects.release, self.texts.forget)
         self.uploads = Uploads(self._on_change)
         self.pictures: dict[int, tuple[str, int]] = {}
         """Account ID or LOGO → digest and size."""
@@ -75,7 +79,7 @@ class Files(TablePart):
         self._picture_sizes: dict[str, int] = {}
 
     def __bool__(self) -> bool:
-        return bool(self.references or self.uploads or self._kept or self.objects)
+        return bool(self.references or self.uploads or self._kept or self.objects or self.texts.unlisted_below)
 
     def _on_change(self, digest: str) -> None:
         if self.changed is not None:
@@ -150,8 +154,8 @@ class Files(TablePart):
 
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
         before, period = len(self.references), self.objects.period
-        self.objects = Objects(state.table, self._on_change)
-        self.references = References(state.table, self._on_change, self.objects.release)
+        self.objects, self.texts = Objects(state.table, self._on_change), TextRows(state.table)
+        self.references = References(state.table, self._on_change, self.objects.release, self.texts.forget)
         for key, message_id, position, digest, size_bytes in source.rows(Space.FILES_IN_ROOM):
             self.references.add(key, message_id, digest.hex(), size_bytes, is_of_link=position == LINK_POSITION)
         # A restored cluster deletes nothing in the bucket until its deleted files have expired, so those need no rows.
@@ -159,6 +163,7 @@ class Files(TablePart):
         for digest, *row in source.rows(Space.OBJECT_OF_FILE):
             if digest.hex() in self.references:
                 self.objects.add(BucketObject(digest.hex(), *row))
+        state.file_texts.start_over(state)
         lost = before - len(self.references)
         return f"{lost} files and previews of messages" if lost else ""
 
@@ -293,11 +298,13 @@ class Files(TablePart):
             "Uploads": self.uploads.to_json(),
             "Pictures": [(owner, *picture) for owner, picture in sorted(self.pictures.items())],
             **({"Objects": self.objects.summary()} if self.objects else {}),
+            **({"UnlistedBelow": self.texts.unlisted_below} if self.texts.unlisted_below else {}),
         }
 
     def load_summary(self, value: Any, state: ChatState) -> None:
         self.references.load_summary(value["References"])
         self.objects.load_summary(value.get("Objects", (0, 0, 0)))
+        self.texts.unlisted_below = msgspec.convert(value.get("UnlistedBelow", 0), Natural)
         self.uploads.load(value["Uploads"])
         for owner, digest, size_bytes in value["Pictures"]:
             self._set_picture(owner, (digest, size_bytes))

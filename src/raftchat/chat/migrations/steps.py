@@ -145,6 +145,10 @@ def _close_team_unless_opened(state: ChatState, raised: LevelRaised) -> None:
         state.due_notices.add(Topic.UNINVITED_KEPT)
 
 
+def _read_older_files(state: ChatState, raised: LevelRaised) -> None:
+    state.file_texts.start_over(state)
+
+
 def _tell_of_upgrade(state: ChatState, raised: LevelRaised) -> None:
     # A new cluster goes from the first level to the newest in one step.
     if raised.before > FIRST:
@@ -162,6 +166,7 @@ _STEPS: list[tuple[int, Callable[[ChatState, LevelRaised], None]]] = [
     (rules.EXPIRED_ROOMS.since_level, _recover_names_of_expired_rooms),
     (rules.SIGN_ON_LAPSES.since_level, _vouch_for_everybody),
     (rules.CLOSED_BY_DEFAULT.since_level, _close_team_unless_opened),
+    (rules.FILE_TEXTS.since_level, _read_older_files),
     (7, _tell_of_upgrade),
 ]
 """Each with the level that brings it. One entry can pass several levels, so the order of released steps must stay."""

@@ -32,6 +32,15 @@ class TeamSettings(Settings, frozen=True):
             stored_as="IsOn",
         ),
     ] = True
+    search_in_files: Annotated[
+        bool,
+        Setting(
+            "The text of documents is read, so that search finds it. Turning this off erases what was read, and turning"
+            " it on reads all files again.",
+            level=7,
+            first_export_wins=True,
+        ),
+    ] = True
 
 
 class RoomSettings(Settings, frozen=True):

@@ -45,6 +45,7 @@ class TeamSettingsChanged(NamedTuple):
 
     is_public: bool
     """Whether a public setting is among those that changed."""
+    old: TeamSettings
 
 
 class SettingsOfTeam(Part):
@@ -67,7 +68,9 @@ class SettingsOfTeam(Part):
             return "forbidden"
         old, self.current = self.current, self.current.changed_by(given.values())
         if self.current != old:
-            self._journal.note(TeamSettingsChanged(self.current.public() != old.public()))
+            changed = TeamSettingsChanged(self.current.public() != old.public(), old)
+            self._journal.note(changed)
+            state.tell(changed)
         name = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
         what, values = TeamSettings.audited(given.values())
         state.audit.append(AuditRecord(entry.index, entry.time_ms, name, given.address, what, "", values))

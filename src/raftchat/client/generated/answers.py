@@ -28,6 +28,7 @@ __all__ = [
     "Device",
     "FactorRule",
     "Factors",
+    "FileTexts",
     "Grant",
     "Hook",
     "HookPolicy",
@@ -383,6 +384,23 @@ class Factors:
             get("Required", False),
             get("HasPassword", False),
         )
+
+
+@dataclass(frozen=True, slots=True)
+class FileTexts:
+    searchable: int = 0
+    """Documents whose text search finds."""
+    waiting: int = 0
+    """Documents that are yet to be read."""
+    without_text: int = 0
+    """Documents that are scans, empty, damaged or encrypted."""
+    is_listing: bool = False
+    """Older files are still being counted, so `Waiting` may grow."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> FileTexts:
+        get: Any = value.get
+        return cls(get("Searchable", 0), get("Waiting", 0), get("WithoutText", 0), get("IsListing", False))
 
 
 @dataclass(frozen=True, slots=True)
@@ -1583,11 +1601,15 @@ class TeamProfile:
 class TeamSettings:
     keep_on_devices: bool = False
     """The web client may keep recent messages on people's devices. At first `true`."""
+    search_in_files: bool = True
+    """The text of documents is read, so that search finds it. Turning this off erases what was read, and turning it
+    on reads all files again. At first `true`.
+    """
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> TeamSettings:
         get: Any = value.get
-        return cls(get("KeepOnDevices", False))
+        return cls(get("KeepOnDevices", False), get("SearchInFiles", True))
 
 
 @dataclass(frozen=True, slots=True)

@@ -28,6 +28,7 @@ from raftchat.client.generated.answers import (
     Device,
     FactorRule,
     Factors,
+    FileTexts,
     Hook,
     HookPolicy,
     LinkPreviewSettings,
@@ -564,6 +565,15 @@ class PlainCalls(AddressCalls):
         """Your second factors. `GET /me/factors`"""
         _answer = await self._call("GET", "/me/factors")
         return Factors.from_json(_answer)
+
+    async def file_texts(self) -> FileTexts:
+        """How many files were read for search. `GET /team/file-texts`
+
+        For administrators. A file counts once for each message that shows it. All numbers are 0 while
+        `SearchInFiles` of `/team/settings` is off.
+        """
+        _answer = await self._call("GET", "/team/file-texts")
+        return FileTexts.from_json(_answer)
 
     async def find_people(self, contains: str = '', limit: int = 100) -> tuple[Profile, ...]:
         """Find people by a part of their name, display name or title. `GET /me/people`
@@ -1639,14 +1649,25 @@ class PlainCalls(AddressCalls):
         )
         return Task.from_json(_answer)
 
-    async def set_team_settings(self, *, keep_on_devices: bool | None = None) -> TeamSettings:
+    async def set_team_settings(
+        self,
+        *,
+        keep_on_devices: bool | None = None,
+        search_in_files: bool | None = None,
+    ) -> TeamSettings:
         """Change the team's settings. `PUT /team/settings`
 
         For administrators. Fields that are left out keep their values.
 
         - `keep_on_devices`: The web client may keep recent messages on people's devices. At first `true`.
+        - `search_in_files`: The text of documents is read, so that search finds it. Turning this off erases what
+        was read, and turning it on reads all files again. At first `true`.
         """
-        _answer = await self._call("PUT", "/team/settings", body={"KeepOnDevices": keep_on_devices})
+        _answer = await self._call(
+            "PUT",
+            "/team/settings",
+            body={"KeepOnDevices": keep_on_devices, "SearchInFiles": search_in_files},
+        )
         return TeamSettings.from_json(_answer)
 
     async def set_thread(

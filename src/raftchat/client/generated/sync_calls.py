@@ -23,6 +23,7 @@ from raftchat.client.generated.answers import (
     Device,
     FactorRule,
     Factors,
+    FileTexts,
     Hook,
     HookPolicy,
     LinkPreviewSettings,
@@ -515,6 +516,14 @@ class SyncPlainCalls:
     def factors(self) -> Factors:
         """Your second factors. `GET /me/factors`"""
         return self._loop.run(lambda: self._client.factors())
+
+    def file_texts(self) -> FileTexts:
+        """How many files were read for search. `GET /team/file-texts`
+
+        For administrators. A file counts once for each message that shows it. All numbers are 0 while
+        `SearchInFiles` of `/team/settings` is off.
+        """
+        return self._loop.run(lambda: self._client.file_texts())
 
     def find_people(self, contains: str = '', limit: int = 100) -> tuple[Profile, ...]:
         """Find people by a part of their name, display name or title. `GET /me/people`
@@ -1490,14 +1499,24 @@ class SyncPlainCalls:
             replaces=replaces,
         ))
 
-    def set_team_settings(self, *, keep_on_devices: bool | None = None) -> TeamSettings:
+    def set_team_settings(
+        self,
+        *,
+        keep_on_devices: bool | None = None,
+        search_in_files: bool | None = None,
+    ) -> TeamSettings:
         """Change the team's settings. `PUT /team/settings`
 
         For administrators. Fields that are left out keep their values.
 
         - `keep_on_devices`: The web client may keep recent messages on people's devices. At first `true`.
+        - `search_in_files`: The text of documents is read, so that search finds it. Turning this off erases what
+        was read, and turning it on reads all files again. At first `true`.
         """
-        return self._loop.run(lambda: self._client.set_team_settings(keep_on_devices=keep_on_devices))
+        return self._loop.run(lambda: self._client.set_team_settings(
+            keep_on_devices=keep_on_devices,
+            search_in_files=search_in_files,
+        ))
 
     def set_thread(
         self,

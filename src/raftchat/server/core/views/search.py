@@ -13,6 +13,7 @@ from raftchat.chat.compact_json import compact_json
 from raftchat.chat.messages.change_rows import Change
 from raftchat.chat.time_zones import zone_named
 from raftchat.search import query as language
+from raftchat.search.file_passages import in_files
 from raftchat.search.find import Found, Search
 from raftchat.search.notes import NoteSearch
 from raftchat.search.oldest_first import OldestFirst
@@ -60,7 +61,7 @@ async def search_page(
         # One more tells whether there is another page.
         below = INDEX_MAX if before is None else before
         kind = OldestFirst if oldest_first else Search
-        search = kind(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1)
+        search = kind(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1, in_files=True)
         notes = None
         if with_notes and replica.state.notes:
             notes = NoteSearch(replica.state, wanted, sees, before=below, limit=most + 1, oldest_first=oldest_first)
@@ -128,4 +129,7 @@ class _Page:
         title = post.get("LinkPreview", {}).get("Title", "")
         if corrections := language.corrections("\n".join([post["Message"], *files, title]), self._wanted.clauses):
             row["Corrections"] = corrections
+        replica = self._services.replica
+        if not note and (passages := in_files(replica.reader, replica.state, found.id, self._wanted.clauses)):
+            row["InFiles"] = passages
         return compact_json(row)

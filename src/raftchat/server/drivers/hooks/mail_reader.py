@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import sys
-from subprocess import DEVNULL, PIPE, Popen
 from typing import get_args
 
 import msgspec
@@ -15,6 +13,7 @@ from raftchat.datadir.file_store import STEP_BYTES
 from raftchat.mail_text.result import Extent, Order, ReadMail
 from raftchat.server.core.files.receiving import IncomingFile, IncomingFiles
 from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.services.confined_child import ConfinedChild
 from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
 
@@ -50,27 +49,20 @@ class MailReader(Feature):
 
     async def _read_in_child(self, upload: IncomingFiles, original: IncomingFile, order: Order) -> ReadMail | None:
         config = self._services.config
-        command = [sys.executable, "-Pm", "raftchat.mail_text", msgspec.json.encode(order).decode()]
-        command += [str(config.mail_read_cpu_max_s), str(config.mail_read_memory_max_bytes)]
-        # Unlike the loop's subprocesses, this child inherits neither the worker's ports nor the data directory's lock.
-        # Its errors could quote the mail, so they are not logged.
+        arguments = msgspec.json.encode(order).decode(), config.mail_read_cpu_max_s, config.mail_read_memory_max_bytes
         with open(original.path, "rb") as source:  # noqa: ASYNC230
-            child = Popen(command, stdin=source, stdout=PIPE, stderr=DEVNULL)  # noqa: ASYNC220
-        assert child.stdout is not None
-        try:
-            if not (line := await asyncio.to_thread(child.stdout.readline)):
-                status = await asyncio.to_thread(child.wait)
+            child = ConfinedChild("raftchat.mail_text", source, *arguments)
+        async with child:
+            if not (line := await child.read_line()):
+                status = await child.status()
                 log.warning("The %s of a mail to a hook could not be read: status %d.", order.extent, status)
                 return None
             mail = msgspec.json.decode(line, type=ReadMail)
             for head in mail.files:
                 file = upload.begin_file(head.name, head.media_type)
                 while left_bytes := head.size_bytes - file.size_bytes:
-                    if not (data := await asyncio.to_thread(child.stdout.read, min(left_bytes, STEP_BYTES))):
+                    if not (data := await child.read(min(left_bytes, STEP_BYTES))):
                         raise Problem("mail_not_read")
                     await file.add(data)
                 await file.finish()
             return mail
-        finally:
-            child.kill()
-            await asyncio.to_thread(child.__exit__, None, None, None)

@@ -221,4 +221,11 @@ def _schemas(config: Config) -> Json:
         "description": "Only with `notes=true`: this is the room's note. `Post` has its version as `ID`, and its last"
         " change as `PostedAt` and `User`, which is empty if that account is deleted.",
     }
-    return {"Found": api.shape(members, RemindAt=remind_at, Corrections=corrections, IsNote=is_note)}
+    text = {"type": "string"}
+    passage = text | {"description": "Plain text around the words, with `…` where it is cut. `Marks` count in it."}
+    in_files = {
+        "type": "array",
+        "items": api.shape({"Hash": text, "Name": text, "Passage": passage, "Marks": marks}),
+        "description": "Only in a search: those files of `Post` that have a word of `q` inside.",
+    }
+    return {"Found": api.shape(members, RemindAt=remind_at, Corrections=corrections, IsNote=is_note, InFiles=in_files)}

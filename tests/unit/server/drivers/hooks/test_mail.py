@@ -312,9 +312,9 @@ def test_bounce_of_the_chats_own_mail_is_posted_without_it_and_without_its_origi
 def test_reader_takes_only_free_memory_and_is_the_first_that_the_kernel_ends(tmp_path: Path) -> None:
     (meminfo := tmp_path / "meminfo").write_text("MemTotal: 480000 kB\nMemAvailable: 204800 kB\n")
     program = f"""
-import pathlib, resource, raftchat.mail_text.__main__ as reader
+import pathlib, resource, raftchat.common.confinement as reader
 reader._MEMINFO = pathlib.Path("{meminfo}")
-reader._confine(10, 2**29)
+reader.confine(10, 2**29)
 print(resource.getrlimit(resource.RLIMIT_AS)[0] // 2**20, open("/proc/self/oom_score_adj").read())
 """
     assert subprocess.check_output([sys.executable, "-c", program], text=True).split() == ["150", "1000"]

@@ -1,0 +1,135 @@
+"""The text inside files, for search (kinds 150 and 151).
+
+A post puts its readable files on the waiting list. The leader reads each one (`server/jobs/file_texts.py`), and appends
+its text to the log, in the message's room. So the text is replicated, indexed, backed up and erased like a message.
+The state does not know the names of older files, so the leader lists those. `text_rows.py` has the rows.
+"""
+
+from __future__ import annotations
+
+import os
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from raftchat.chat.commands import KIND_FILE_TEXT
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import OF_EVERY_PART
+from raftchat.chat.files.attachments import is_digest
+from raftchat.chat.files.text_rows import WAITING, WITHOUT_TEXT, FileText
+from raftchat.chat.migrations import rules
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.team.settings import TeamSettingsChanged
+from raftchat.chat.values import Digest, Natural, Positive, Value
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_LIST_FILES = 151
+
+# These decide the effect of a post, so a change of them needs a feature level.
+_ENDINGS = frozenset(
+    ending
+    for endings in (
+        ".pdf .docx .docm .dotx .xlsx .xlsm .xltx .pptx .pptm .ppsx .potx .odt .ods .odp .odg .ott .ots .otp",
+        ".txt .csv .tsv .md .rst .log .json .xml .yaml .yml .toml .ini .conf .sql",
+    )
+    for ending in endings.split()
+)
+_TYPES = (
+    "text/",
+    "application/pdf",
+    "application/vnd.openxmlformats-officedocument.",
+    "application/vnd.oasis.opendocument.",
+)
+
+
+class NoteFileText(Value):
+    """What a waiting file contains. Without `Text`, it has none that can be read."""
+
+    kind, in_room = KIND_FILE_TEXT, True
+    id: Positive
+    hash: Digest
+    thread: Natural = 0
+    """The thread, if the message is a reply."""
+    name: str = ""
+    text: str = ""
+    words: tuple[str, ...] = ()
+    """If `Text` is only the beginning: the other words of the file, each once."""
+
+
+class ListFiles(Value):
+    """Puts the readable files of the messages from `Start` to below `Stop` on the waiting list."""
+
+    kind = KIND_LIST_FILES
+    start: Natural
+    stop: Positive
+    files: tuple[tuple[str, Positive, Digest], ...] = ()
+    """Each is a room, the ID of a message, and a SHA-256."""
+
+
+class FilesWait(NamedTuple):
+    """An event: there are new files to read or to list."""
+
+
+def readable_digests(files: Any) -> list[str]:
+    """Return the digests of those of a message's `Files` whose name or type promises text."""
+    return [
+        file["Hash"]
+        for file in (files if type(files) is list else ())
+        if type(file) is dict and is_digest(file.get("Hash")) and _is_readable(file)
+    ]
+
+
+def _is_readable(file: dict[str, Any]) -> bool:
+    return os.path.splitext(str(file.get("Name")))[1].lower() in _ENDINGS or str(file.get("Type")).startswith(_TYPES)
+
+
+def _looks_like_text(key_size: int, body: bytes) -> bool:
+    return b',"Hash":"' in body[key_size:][:64]
+
+
+class FileTexts(Part):
+    """It applies the commands. The rows belong to `Files`, which removes them with their files."""
+
+    unaffected_by = OF_EVERY_PART
+
+    def is_on(self, state: ChatState) -> bool:
+        return rules.FILE_TEXTS.holds(state) and state.team_settings.current.search_in_files
+
+    def start_over(self, state: ChatState) -> None:
+        """Forget all texts, and have the files read again if the team wants that."""
+        is_due = self.is_on(state) and state.files.references
+        state.files.texts.start_over(state.applied_index + 1 if is_due else 0)
+        if is_due:
+            self._journal.note(FilesWait())
+
+    def _enqueue(self, state: ChatState, key: bytes, id: int, digest: str) -> None:
+        texts = state.files.texts
+        if state.files.references.shows(key, id, digest) and texts.get(id, digest) is None:
+            texts.put(FileText(key, id, digest, WAITING))
+            self._journal.note(FilesWait())
+
+    @on(RichPost)
+    def _enqueue_posted(self, state: ChatState, post: RichPost) -> None:
+        if "Files" in post.members and self.is_on(state):
+            for digest in readable_digests(post.members["Files"]):
+                self._enqueue(state, post.entry.key, post.entry.index, digest)
+
+    @on(TeamSettingsChanged)
+    def _follow_setting(self, state: ChatState, changed: TeamSettingsChanged) -> None:
+        if changed.old.search_in_files != state.team_settings.current.search_in_files:
+            self.start_over(state)
+
+    @command(KIND_LIST_FILES, since_level=7, may_change_rights=False)
+    def _list(self, state: ChatState, entry: Entry) -> None:
+        given, texts = ListFiles.parse(entry), state.files.texts
+        if given.start < given.stop == texts.unlisted_below:
+            texts.unlisted_below = given.start
+            for room, id, digest in given.files:
+                self._enqueue(state, room.encode(), id, digest)
+
+    @command(KIND_FILE_TEXT, since_level=7, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_text)
+    def _note(self, state: ChatState, entry: Entry) -> None:
+        given, texts = NoteFileText.parse(entry), state.files.texts
+        if texts.get(given.id, given.hash) == (waiting := FileText(entry.key, given.id, given.hash, WAITING)):
+            texts.put(waiting._replace(entry=entry.index if given.text else WITHOUT_TEXT))

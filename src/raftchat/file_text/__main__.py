@@ -1,0 +1,45 @@
+"""Reads one file in a process of its own, which the system ends when it takes too much time or memory.
+
+The arguments are the bytes of text, the seconds of CPU time and the bytes of memory. Standard input is the file, whose
+first bytes tell its format. The text is written as it is found (`output.py`), so what came before a failure counts.
+"""
+
+from __future__ import annotations
+
+import importlib
+import sys
+from collections.abc import Callable, Iterable
+from typing import BinaryIO
+
+from raftchat.common.confinement import confine, cut_off
+from raftchat.file_text.output import BEGUN, capped
+
+_MEMORY_MIN_BYTES = 64 * 2**20
+"""With less, a sound file could fail. It is then better read later."""
+_HEAD_BYTES = 1024
+
+
+def _reader_of(file: BinaryIO) -> Callable[[BinaryIO], Iterable[str]]:
+    """Import only the reader that this file needs: the libraries take longer to load than most files to read."""
+    head = file.read(_HEAD_BYTES)
+    file.seek(0)
+    name = "office" if head.startswith(b"PK\3\4") else "pdf" if b"%PDF-" in head else "plain"
+    reader: Callable[[BinaryIO], Iterable[str]] = importlib.import_module(f"raftchat.file_text.{name}").pieces
+    return reader
+
+
+def _main(text_max_bytes: int, cpu_max_s: int, memory_max_bytes: int) -> None:
+    if confine(cpu_max_s, memory_max_bytes) < min(memory_max_bytes, _MEMORY_MIN_BYTES):
+        sys.exit(1)
+    file, output = sys.stdin.buffer, sys.stdout.buffer
+    read = _reader_of(file)
+    cut_off()
+    output.write(BEGUN)
+    output.flush()
+    for data in capped(read(file), text_max_bytes):
+        output.write(data)
+        output.flush()
+
+
+if __name__ == "__main__":
+    _main(*map(int, sys.argv[1:]))

@@ -1,0 +1,71 @@
+"""What the child writes: `BEGUN`, the beginning of the text, and after a form feed the further words, one on a line.
+
+A long document uses few new words, so listing those keeps all of it findable at a fraction of its size.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+BEGUN = b"+"
+"""The child has started. A failure after this is the file's fault, and one before it is the server's."""
+_WORDS_FOLLOW = b"\f"
+_WORD_BYTES = 3
+"""What a word takes in a JSON list, besides its letters."""
+_WORD_MAX_CHARACTERS = 100
+_PUNCTUATION = "\"'()[]{}<>,.;:!?“”„‘’«»"
+_UNPRINTABLE = re.compile("[\0-\x1f\x7f-\x9f\ud800-\udfff\ufeff\ufffd-\uffff]")
+_BETWEEN_WORDS = re.compile('[ ,;"|，。、]')
+
+
+class Text(NamedTuple):
+    beginning: str = ""
+    words: tuple[str, ...] = ()
+    """The words after the beginning that it lacks, each once."""
+
+
+def capped(pieces: Iterable[str], max_bytes: int) -> Iterator[bytes]:
+    """Yield the output for these pieces, which end between words. Stop reading them at about `max_bytes`."""
+    lines = filter(None, (" ".join(_UNPRINTABLE.sub(" ", piece).split()) for piece in pieces))
+    seen, used_bytes, beginning_bytes = set[str](), 0, max_bytes * 2 // 3
+    for line in lines:
+        head, rest = _divided(line, beginning_bytes - used_bytes)
+        seen.update(map(str.casefold, _words(head)))
+        used_bytes += len(data := head.encode() + b"\n")
+        yield data
+        if rest:
+            yield _WORDS_FOLLOW
+            yield from _new_words([rest], lines, seen=seen, left_bytes=max_bytes - used_bytes)
+            return
+
+
+def _divided(line: str, size_bytes: int) -> tuple[str, str]:
+    """Divide a line after at most so many bytes, at a space unless its script has none."""
+    head = line[: max(0, size_bytes)].encode()[: max(0, size_bytes)].decode(errors="ignore")
+    if head != line and (" " in head or len(head) < _WORD_MAX_CHARACTERS):
+        head = head.rpartition(" ")[0]
+    return head, line[len(head) :]
+
+
+def _words(line: str) -> Iterator[str]:
+    return filter(None, (word.strip(_PUNCTUATION) for word in _BETWEEN_WORDS.split(line)))
+
+
+def _new_words(*sources: Iterable[str], seen: set[str], left_bytes: int) -> Iterator[bytes]:
+    for word in (word for lines in sources for line in lines for word in _words(line)):
+        if (folded := word.casefold()) not in seen:
+            seen.add(folded)
+            data = word.encode()
+            if (left_bytes := left_bytes - len(data) - _WORD_BYTES) < 0:
+                return
+            yield data + b"\n"
+
+
+def parse(output: bytes) -> Text | None:
+    """Return the text in a child's output, or None if the child has not started."""
+    if not output.startswith(BEGUN):
+        return None
+    beginning, _, words = output.removeprefix(BEGUN).partition(_WORDS_FOLLOW)
+    return Text(beginning.decode(errors="ignore").strip(), tuple(words.decode(errors="ignore").splitlines()))

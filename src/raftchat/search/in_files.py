@@ -1,0 +1,98 @@
+"""Finds the messages that satisfy a query with the help of the text inside their files.
+
+A file's text is an entry of its own, anywhere after its post, and is long. So the index is first asked which files
+have which of the query's words. The messages are then compared in the order of the page, until that is full.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import AbstractContextManager
+
+from raftchat._log import CorruptLog, Mapped, pack
+from raftchat.chat.commands import KIND_EDIT, KIND_POST
+from raftchat.chat.state import ChatState
+from raftchat.search._match import Matcher, Records
+from raftchat.search._runs import Damaged
+from raftchat.search.index_file import IndexFile, Reader, Run, after, discard_index, runs_of
+from raftchat.search.query import Clause
+
+IS_FILE_TEXT = Clause((b" :text ",))
+_STEP_FILES = 256
+
+
+def wanted_words(clauses: Sequence[Clause]) -> list[Clause]:
+    """Return the clauses that a file's text can satisfy. Filters and excluded words find nothing by themselves."""
+    return [clause for clause in clauses if clause.is_text and not clause.negated]
+
+
+class InFiles:
+    """Exhaust `steps()`, then ask `matches` for the `candidates`. Everything raises the log's read errors."""
+
+    def __init__(self, reader: Reader, state: ChatState, clauses: Sequence[Clause], ids: range) -> None:
+        """`ids`: of the messages that may be found."""
+        self._reader = reader
+        self._state = state
+        self._ids = ids
+        self._words = wanted_words(clauses)
+        self._others = [clause for clause in clauses if clause not in self._words]
+        self._matcher = Matcher(clauses, 0, 0)
+        self._matchers_of_rest: dict[int, Matcher] = {}
+        self.candidates: dict[int, bytes] = {}
+        """The key of each message's room, by its ID."""
+        self._words_in_files: dict[int, int] = {}
+        """For each candidate, a bit for each of the wanted words that its files may have."""
+
+    def steps(self, index_of: Callable[[Mapped], AbstractContextManager[IndexFile]]) -> Iterator[None]:
+        texts = self._state.files.texts
+        for segment in self._reader.mapped(self._state.applied_index) if self._words and self._ids else ():
+            if texts.any_between(max(self._ids.start, segment.base_index), segment.last_index):
+                with index_of(segment) as index:
+                    yield from self._in_segment(segment, index)
+
+    def _in_segment(self, segment: Mapped, index: IndexFile) -> Iterator[None]:
+        texts, first_index = self._state.files.texts, segment.base_index
+        for run in runs_of(segment, index):
+            if texts.any_between(max(self._ids.start, first_index), run.last_index):
+                try:
+                    yield from self._in_run(Records(segment), index, run)
+                except (Damaged, CorruptLog) as error:
+                    if isinstance(error, Damaged):
+                        discard_index(segment, index, error)
+                    break
+            _, first_index = after(segment, [run])
+        # A text without an index may have any word.
+        yield from self._note(texts.entries_between(first_index, segment.last_index), (1 << len(self._words)) - 1)
+
+    def _in_run(self, records: Records, index: IndexFile, run: Run) -> Iterator[None]:
+        for number, word in enumerate(self._words):
+            if found := index.candidates(run, [IS_FILE_TEXT, word]):
+                bits = found.to_bytes((found.bit_length() + 7) // 8, "little")
+                yield from self._note(records.indexes(index.steps(run), bits), 1 << number)
+            yield
+
+    def _note(self, entries: Sequence[int], words: int) -> Iterator[None]:
+        for number, entry in enumerate(entries, 1):
+            if (text := self._state.files.texts.at(entry)) is not None and text.id in self._ids:
+                self.candidates[text.id] = text.key
+                self._words_in_files[text.id] = self._words_in_files.get(text.id, 0) | words
+            if number % _STEP_FILES == 0:
+                yield
+
+    def matches(self, id: int, version: int) -> bool:
+        """Whether a candidate and its files together satisfy the query. `version`: its post, or its last edit."""
+        for entry in self._reader.entries(version, version):
+            value = b"{%b}" % entry.value if entry.kind == KIND_POST else entry.value
+            if self._matcher_of_rest(self._words_in_files[id]).matches(pack(KIND_EDIT, entry.key, value)):
+                texts = self._state.files.texts.of_message(id)
+                values = [each.value for text in texts for each in self._reader.entries(text.entry, text.entry)]
+                # The matcher reads JSON objects that follow each other as if they were one.
+                return self._matcher.matches(pack(KIND_EDIT, entry.key, b"".join([value, *values])))
+        return False
+
+    def _matcher_of_rest(self, words: int) -> Matcher:
+        """Return a matcher for all that the message itself must have. It spares reading most of the files."""
+        if words not in self._matchers_of_rest:
+            lacking = [word for number, word in enumerate(self._words) if not words >> number & 1]
+            self._matchers_of_rest[words] = Matcher([*self._others, *lacking], 0, 0)
+        return self._matchers_of_rest[words]

@@ -1,0 +1,98 @@
+"""The process that reads a file ends within its limits, whatever the file holds, and can reach nothing."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+
+import pytest
+
+from raftchat.config import MIB, Config
+from raftchat.file_text.output import Text
+from raftchat.server.core.files import text_reading
+from raftchat.server.core.services.confined_child import ConfinedChild
+from tests.support.documents import docx, pdf, zipped
+
+pytestmark = pytest.mark.slow
+
+ENCRYPTED = b"/Encrypt<</Filter/Standard/V 1/R 2/P -4/O<%b>/U<%b>>>/ID[<00><00>]" % (b"ab" * 32, b"cd" * 32)
+ENTITIES = "".join(f'<!ENTITY e{n + 1} "{f"&e{n};" * 10}">' for n in range(12))
+
+
+def read(data: bytes, **limits: int) -> Text:
+    with tempfile.TemporaryFile() as file:
+        file.write(data)
+        file.seek(0)
+        return asyncio.run(text_reading.read_in_child(Config(**limits), file))
+
+
+@pytest.mark.parametrize(
+    "data",
+    [pdf("Größe à emporter"), docx("Größe à emporter"), "Größe à emporter".encode("cp1252")],
+    ids=["pdf", "docx", "text"],
+)
+def test_each_reader_works_without_opening_a_file(data: bytes) -> None:
+    assert read(data) == Text("Größe à emporter")
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        pytest.param(b"", id="empty"),
+        pytest.param(pdf("cut off")[:60], id="damaged pdf"),
+        pytest.param(docx("cut off")[:-30], id="damaged zip"),
+        pytest.param(pdf("secret", trailer=ENCRYPTED), id="encrypted"),
+        pytest.param(zipped({"content.xml": f'<!DOCTYPE d [<!ENTITY e0 " ">{ENTITIES}]><d>&e12;</d>'}), id="entities"),
+    ],
+)
+def test_unreadable_file_has_no_text(data: bytes) -> None:
+    assert read(data) == Text()
+
+
+def test_file_that_needs_too_much_memory_keeps_what_was_read() -> None:
+    data = pdf("first", b" " * 80 * MIB, "last")
+    assert read(data, file_read_memory_max_bytes=80 * MIB) == Text("first")
+
+
+def test_file_that_needs_too_much_time_keeps_what_was_read() -> None:
+    members = {"word/document.xml": "<p><t>first</t></p>", "content.xml": f"<d>{'<a/>' * 10**7}<p>last</p></d>"}
+    assert read(zipped(members), file_read_cpu_max_s=1) == Text("first")
+
+
+def test_child_that_hangs_before_it_starts_is_killed_and_the_file_is_not_blamed(monkeypatch) -> None:
+    monkeypatch.setattr(text_reading, "_WALL_TIMES_CPU", 0)
+    reading, writing = os.pipe()
+    with open(reading, "rb") as source, open(writing), pytest.raises(OSError, match=f"status -{signal.SIGKILL}"):
+        asyncio.run(text_reading.read_in_child(Config(), source))
+
+
+def test_child_that_is_cut_off_can_make_no_socket_and_open_no_file() -> None:
+    program = """
+import errno, socket, sys
+from raftchat.common.confinement import cut_off
+cut_off()
+for attempt in (socket.socket, lambda: open(sys.executable)):
+    try:
+        attempt()
+    except OSError as error:
+        print(errno.errorcode[error.errno])
+"""
+    assert subprocess.check_output([sys.executable, "-c", program], text=True).split() == ["EMFILE", "EMFILE"]
+
+
+def test_child_does_not_inherit_the_secrets_of_the_node(monkeypatch, tmp_path) -> None:
+    (tmp_path / "names.py").write_text("import os; print(*os.environ)")
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path))
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "secret")
+
+    async def names() -> list[bytes]:
+        with tempfile.TemporaryFile() as source:
+            async with ConfinedChild("names", source) as child:
+                return (await child.read_line()).split()
+
+    found = asyncio.run(names())
+    assert (b"PYTHONPATH" in found, b"AWS_SECRET_ACCESS_KEY" in found) == (True, False)

@@ -1,0 +1,83 @@
+"""The readers find the words of each format, and the cap keeps a long text findable."""
+
+from __future__ import annotations
+
+import io
+
+import pytest
+
+from raftchat.file_text import office, output, pdf, plain
+from tests.support import documents
+from tests.support.documents import zipped
+
+
+def text_of(reader, data: bytes, max_bytes: int = 3000) -> output.Text:
+    return output.parse(output.BEGUN + b"".join(output.capped(reader.pieces(io.BytesIO(data)), max_bytes)))
+
+
+def test_pdf_gives_the_text_of_each_page() -> None:
+    assert text_of(pdf, documents.pdf("Größe first", b"", "second")).beginning == "Größe first\nsecond"
+
+
+def test_word_joins_the_runs_of_a_word_and_leaves_out_deleted_text_and_fields() -> None:
+    body = (
+        "<p><r><t>bud</t></r><r><t>get</t><tab/><t>e</t><noBreakHyphen/><t>mail</t></r>"
+        "<del><r><delText>withdrawn</delText></r></del><r><instrText>PAGEREF</instrText></r></p>"
+        "<Choice><p><t>box</t></p></Choice><Fallback><p><t>box</t></p></Fallback>"
+    )
+    members = {"word/footer1.xml": "<p><t>footer</t></p>", "word/document.xml": f"<d>{body}</d>"}
+    data = zipped(members | {"word/styles.xml": "<p><t>style</t></p>"})
+    assert text_of(office, data).beginning == "budget e-mail\nbox\nfooter"
+
+
+def test_excel_gives_texts_and_numbers_but_no_formulas_or_numbers_of_shared_texts() -> None:
+    cells = '<c t="s"><v>0</v></c><c><f>SUM(A1)</f><v>4711</v></c><c t="inlineStr"><is><t>inline</t></is></c>'
+    strings = "<sst><si><t>東京</t><rPh><t>トウキョウ</t></rPh></si></sst>"
+    data = zipped({"xl/worksheets/sheet1.xml": f"<w><row>{cells}</row></w>", "xl/sharedStrings.xml": strings})
+    assert text_of(office, data).beginning == "東京\n4711 inline"
+
+
+def test_powerpoint_gives_its_slides_in_order_and_then_their_notes() -> None:
+    names = "notesSlides/notesSlide1", "slides/slide10", "slides/slide9", "slideLayouts/slideLayout1"
+    data = zipped({f"ppt/{name}.xml": f"<a:p><a:t>{name.partition('/')[2]}</a:t></a:p>" for name in names})
+    assert text_of(office, data).beginning == "slide9\nslide10\nnotesSlide1"
+
+
+def test_open_document_gives_its_paragraphs_without_deleted_ones() -> None:
+    deleted = "<text:tracked-changes><text:p>withdrawn</text:p></text:tracked-changes>"
+    body = "<text:h>Title</text:h><text:p>bud<text:span>get</text:span><text:s/>plan</text:p>"
+    assert text_of(office, zipped({"content.xml": f"<d>{deleted}{body}</d>"})).beginning == "Title\nbudget plan"
+
+
+@pytest.mark.parametrize(
+    ("text", "encoding"),
+    [
+        *(("Müller;Größe;12 €", each) for each in ("utf-8", "utf-8-sig", "utf-16", "cp1252")),
+        ("Société;Échéance;Crème brûlée à emporter", "cp1252"),
+        ("Фамилия;Город;Иванов;Москва;Договор поставки оборудования", "cp1251"),
+        ("名前,住所,電話番号,山田太郎,東京都の会議室を予約しました", "cp932"),
+    ],
+)
+def test_text_is_decoded_as_spreadsheets_save_it(text: str, encoding: str) -> None:
+    assert text_of(plain, text.encode(encoding)).beginning == text
+
+
+def test_one_broken_byte_does_not_spoil_utf_8() -> None:
+    assert text_of(plain, "Größe ".encode() + b"\xff end").beginning == "Größe end"
+
+
+def test_binary_file_has_no_text() -> None:
+    assert text_of(plain, b"\x7fELF\0\0word") == output.Text()
+
+
+@pytest.mark.parametrize("max_bytes", range(300, 312))
+def test_long_text_keeps_its_beginning_and_each_further_word_once(max_bytes: int) -> None:
+    words = [f"größe{number}" for number in range(24)]
+    text = text_of(office, documents.docx(*words, *["Größe1, (needle)."] * 500), max_bytes)
+    assert [*text.beginning.split(), *text.words] == [*words, "needle"]
+    assert 180 < len(text.beginning.encode()) <= max_bytes * 2 // 3
+
+
+def test_endless_text_is_read_only_up_to_the_cap() -> None:
+    endless = (f"word{number}" for number in range(10**12))
+    assert 2000 < sum(map(len, output.capped(endless, 3000))) <= 3000

@@ -1,0 +1,161 @@
+"""A search finds messages by the text inside their files, with and without an index, and quotes the files."""
+
+from __future__ import annotations
+
+from hashlib import sha256
+from typing import Any
+
+import pytest
+
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.commands import remove_room, set_retention
+from raftchat.chat.files.attachments import attachment
+from raftchat.chat.files.texts import NoteFileText
+from raftchat.chat.retention.policy import Policy
+from raftchat.chat.team.settings import ChangeTeamSettings
+from raftchat.config import FEATURE_LEVEL
+from raftchat.search.file_passages import PASSAGE_CHARACTERS, in_files
+from raftchat.search.find import Search
+from raftchat.search.oldest_first import OldestFirst
+from raftchat.search.query import parse
+from tests.support.storage.search_history import History
+
+pytestmark = pytest.mark.usefixtures("newest_level")
+
+
+@pytest.fixture
+def newest_level(history: History) -> None:
+    history.commit(raise_level(FEATURE_LEVEL))
+
+
+@pytest.fixture(params=["scanned", "indexed", "compacted"])
+def find(request: pytest.FixtureRequest, history: History):
+    def find(text: str, kind: type[Search] = Search, match: str = "exact", **how: Any) -> list[int]:
+        if request.param == "compacted":
+            history.post("filler", "elsewhere")
+            history.compact()
+        if request.param != "scanned":
+            history.post("filler", "elsewhere")
+            history.seal()
+        query, how = parse(text, history.state, match=match), {"before": 2**62, "limit": 100, "in_files": True} | how
+        search = kind(history.reader, history.state, query, lambda key: key != b"hidden", **how)
+        list(search.steps())
+        return [found.id for found in search.found()]
+
+    return find
+
+
+def digest_of(text: str) -> str:
+    return sha256(text.encode()).hexdigest()
+
+
+def attach(history: History, message: str, *texts: str, room: str = "hall", **members: Any) -> int:
+    files = [attachment(digest_of(text), f"report{number}.pdf", 10) for number, text in enumerate(texts)]
+    return history.post(message, room, Files=files, **members)
+
+
+def read(history: History, id: int, text: str, room: str = "hall", words: tuple[str, ...] = ()) -> None:
+    history.commit(NoteFileText(id, digest_of(text), 0, "report.pdf", text, words).command(room.encode()))
+
+
+def share(history: History, message: str, *texts: str, room: str = "hall", **members: Any) -> int:
+    id = attach(history, message, *texts, room=room, **members)
+    for text in texts:
+        read(history, id, text, room)
+    return id
+
+
+def test_words_may_stand_in_the_message_and_in_any_of_its_files(history: History, find) -> None:
+    both = share(history, "the contract", "signed by Acme Ltd", "annex on penalties")
+    other = share(history, "a draft", "Acme again", user="yan")
+    assert find("acme") == [other, both]
+    assert find("contract acme penalties") == find('"by acme"') == find("penalt*") == find("report1 ltd") == [both]
+    assert find("penalty", match="similar") == find("penaltes", match="fuzzy") == [both]
+    assert find("draft penalties") == find('"ltd annex"') == find('"contract signed"') == []
+    assert find("acme", in_files=False) == []
+
+
+def test_filters_judge_the_message_and_excluded_words_also_its_files(history: History, find) -> None:
+    first = share(history, "the contract", "Acme https://example.org")
+    reply = share(history, "a draft", "Acme again", user="yan", Thread=first)
+    assert find("acme from:yan") == find(f"acme thread:{first}") == find("acme -contract") == [reply]
+    assert find("acme -again") == find("acme -from:yan") == find("acme has:replies") == [first]
+    assert find("acme has:link") == find("acme in:elsewhere") == []
+    assert find("acme has:file") == find("in:hall") == [reply, first]
+
+
+def test_file_is_judged_with_the_present_text_of_its_message(history: History, find) -> None:
+    id = share(history, "draft", "Acme")
+    history.edit(id, "final")
+    assert (find("acme final"), find("acme draft")) == ([id], [])
+
+
+def test_pages_follow_the_messages_however_late_their_files_were_read(history: History, find) -> None:
+    ids = [attach(history, "", "acme") if number % 2 else history.post("acme") for number in range(6)]
+    for id in reversed(ids[1::2]):
+        read(history, id, "acme")
+    assert find("acme", limit=3) == ids[:2:-1]
+    assert find("acme", limit=2, before=ids[3]) == [ids[2], ids[1]]
+    assert find("acme", OldestFirst, limit=4) == ids[:4]
+
+
+def test_further_words_of_a_long_file_are_found_but_make_no_phrase(history: History, find) -> None:
+    read(history, id := attach(history, "", "beginning"), "beginning", words=("needle", "haystack"))
+    assert (find("beginning needle haystack"), find('"needle haystack"')) == ([id], [])
+
+
+REMOVALS = {
+    "deleted": lambda history, id: history.delete(id),
+    "room removed": lambda history, id: (history.commit(remove_room(b"hall")), history.post("again")),
+    "over MaxFileBytes": lambda history, id: history.commit(set_retention(b"hall", Policy(max_file_bytes=1))),
+    "turned off": lambda history, id: history.commit(
+        ChangeTeamSettings.of({"SearchInFiles": False}, by=LOCAL_ADMIN).command()
+    ),
+}
+
+
+@pytest.mark.parametrize("is_read_first", [True, False])
+@pytest.mark.parametrize("removal", REMOVALS)
+def test_text_is_not_found_without_its_file(history: History, find, removal: str, is_read_first: bool) -> None:
+    id = (share if is_read_first else attach)(history, "", "acme")
+    REMOVALS[removal](history, id)
+    read(history, id, "acme")
+    assert (find("acme"), history.state.files.texts.of_message(id)) == ([], [])
+
+
+def test_file_in_a_hidden_room_is_not_found(history: History, find) -> None:
+    shown, _ = share(history, "", "acme"), share(history, "", "acme", room="hidden")
+    assert find("acme") == [shown]
+
+
+def test_damaged_index_does_not_hide_a_file(history: History) -> None:
+    id = share(history, "", "acme")
+    history.seal()
+    (path,) = history.files()
+    path.write_bytes(path.read_bytes()[:100] + bytes(path.stat().st_size - 100))
+    search = Search(
+        history.reader, history.state, parse("acme", history.state), bool, before=99, limit=9, in_files=True
+    )
+    list(search.steps())
+    assert [found.id for found in search.found()] == [id]
+
+
+def quoted(history: History, id: int, text: str) -> list[tuple[str, list[str]]]:
+    files = in_files(history.reader, history.state, id, parse(text, history.state).clauses)
+    return [(file["Passage"], [file["Passage"][start:end] for start, end in file["Marks"]]) for file in files]
+
+
+def test_only_files_with_a_wanted_word_are_quoted(history: History) -> None:
+    id = share(history, "contract", "Größe\nof Acme", "other")
+    assert quoted(history, id, "contract größe acme") == [("Größe of Acme", ["Größe", "Acme"])]
+    assert quoted(history, id, "contract -missing") == quoted(history, id, "report") == []
+
+
+@pytest.mark.parametrize("before", [3990, 4000, 4225, 9000])
+def test_passage_is_where_most_words_stand_together(history: History, before: int) -> None:
+    id = share(history, "", "acme " + "filler " * (before // 7) + "Acme pays penalties " + "filler " * 900)
+    ((passage, marked),) = quoted(history, id, 'acme "pays penalties"')
+    assert marked == ["Acme", "pays penalties"]
+    assert (passage[:7], passage[-7:]) == ("…filler", "filler…")
+    assert len(passage) <= PASSAGE_CHARACTERS + 2

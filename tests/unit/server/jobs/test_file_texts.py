@@ -1,0 +1,140 @@
+"""The leader reads each document once, also older ones and those that it must fetch, and administrators see that."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from hashlib import sha256
+from pathlib import Path
+
+import pytest
+
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, set_role
+from raftchat.file_text.output import Text
+from raftchat.server.core.files import text_reading
+from raftchat.server.jobs import file_texts
+from tests.support.documents import docx, pdf
+from tests.support.rest import bearer
+from tests.support.server.files import Archive, running_archive
+from tests.support.server.team import NAME
+from tests.support.server.upgrades import before_upgrade
+from tests.support.waiting import wait_for
+
+
+@pytest.fixture
+def archive(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Archive]:
+    for name in ("_LOOK_S", "_RETRY_S"):
+        monkeypatch.setattr(file_texts, name, 0.02)
+    monkeypatch.setattr(file_texts, "_LISTED_MESSAGES", 2)
+    with running_archive(tmp_path) as archive:
+        archive.commit(set_role(archive.account("zoe"), Role.ADMIN, By(LOCAL_ADMIN, "::1")))
+        yield archive
+
+
+@pytest.fixture
+def parsed(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
+    """The files that were parsed. In place of the child, each is taken for its text."""
+    found = []
+
+    async def read(config, source) -> Text:
+        found.append(source.read())
+        return Text(found[-1].decode().strip())
+
+    monkeypatch.setattr(text_reading, "read_in_child", read)
+    return found
+
+
+def share(archive: Archive, name: str, data: bytes, room: str = "hall") -> int:
+    answer = archive.worker.client.post(f"/rooms/{room}", files={"file": (name, data)}, headers=bearer(archive.zoe))
+    return answer.raise_for_status().json()["ID"]
+
+
+def progress(archive: Archive) -> dict[str, int]:
+    return archive.ask("GET", "/team/file-texts", archive.zoe).raise_for_status().json()
+
+
+def wait_until_read(archive: Archive, searchable: int, without_text: int = 0) -> None:
+    wanted = {"Searchable": searchable, "Waiting": 0, "WithoutText": without_text, "IsListing": False}
+    wait_for(f"the progress is {wanted}", lambda: progress(archive) == wanted)
+
+
+def found(archive: Archive, words: str, token: str = "") -> list[int]:
+    return [row["Post"]["ID"] for row in archive.ask("GET", f"/search?q={words}", token or archive.zoe).json()]
+
+
+def turn(archive: Archive, *, on: bool) -> None:
+    archive.ask("PUT", "/team/settings", archive.zoe, {"SearchInFiles": on}).raise_for_status()
+
+
+@pytest.mark.slow
+def test_document_is_found_and_quoted_for_those_who_may_read_it(archive: Archive) -> None:
+    public, private = (
+        share(archive, "offer.pdf", offer := pdf("Acme pays")),
+        share(archive, "a.docx", docx("Acme"), NAME),
+    )
+    share(archive, "damaged.xlsx", docx("Acme")[:50])
+    share(archive, "picture.png", b"Acme")
+    wait_until_read(archive, 2, without_text=1)
+
+    assert (found(archive, "acme"), found(archive, "acme", archive.bob)) == ([private, public], [public])
+    (row,) = archive.ask("GET", "/search?q=pays&order=oldest", archive.bob).json()
+    digest = sha256(offer).hexdigest()
+    assert row["InFiles"] == [{"Hash": digest, "Name": "offer.pdf", "Passage": "Acme pays", "Marks": [[5, 9]]}]
+
+
+def test_only_administrators_see_the_progress(archive: Archive) -> None:
+    assert archive.ask("GET", "/team/file-texts", archive.bob).status_code == 403
+
+
+def test_same_bytes_are_parsed_once_whatever_comes_of_it(archive: Archive, parsed: list[bytes]) -> None:
+    ids = []
+    for room in ("hall", NAME):
+        ids.append(share(archive, "plan.txt", b"acme", room))
+        share(archive, "scan.pdf", b" ", room)
+    wait_until_read(archive, 2, without_text=2)
+    archive.ask("DELETE", f"/rooms/hall/messages/{ids[0]}", archive.zoe).raise_for_status()
+    assert (sorted(parsed), found(archive, "acme")) == ([b" ", b"acme"], ids[1:])
+
+
+def test_files_from_before_the_upgrade_are_read(archive: Archive, parsed: list[bytes]) -> None:
+    with before_upgrade(archive.worker, 6):
+        ids = [share(archive, f"{number}.txt", b"acme %d" % number) for number in range(5)]
+        share(archive, "picture.png", b"acme")
+        assert (progress(archive)["Waiting"], parsed) == (0, [])
+    wait_until_read(archive, 5)
+    assert found(archive, "acme") == ids[::-1]
+
+
+def test_turning_it_off_forgets_the_texts_and_turning_it_on_reads_all(archive: Archive, parsed: list[bytes]) -> None:
+    first = share(archive, "first.txt", b"acme first")
+    wait_until_read(archive, 1)
+    turn(archive, on=False)
+    second = share(archive, "second.txt", b"acme second")
+    wait_until_read(archive, 0)
+    assert (found(archive, "acme"), parsed) == ([], [b"acme first"])
+    turn(archive, on=True)
+    wait_until_read(archive, 2)
+    assert found(archive, "acme") == [second, first]
+
+
+@pytest.mark.parametrize("own_copy", [None, b"rust away"])
+def test_file_that_must_be_fetched_waits_for_that_without_holding_up_others(
+    archive: Archive, parsed: list[bytes], own_copy: bytes | None
+) -> None:
+    turn(archive, on=False)
+    here, away = share(archive, "here.txt", b"acme here"), share(archive, "away.txt", data := b"acme away")
+    path = Path(archive.store.path(digest := sha256(data).hexdigest()))
+    path.unlink()
+    if own_copy:
+        path.write_bytes(own_copy)
+    turn(archive, on=True)
+    wait_for("the other file is read", lambda: found(archive, "acme") == [here])
+    assert progress(archive)["Waiting"] == 1
+    archive.at_peer[digest] = data
+    wait_until_read(archive, 2)
+    assert found(archive, "acme") == [away, here]
+
+
+def test_text_that_json_makes_too_long_for_a_record_is_shortened(archive: Archive, parsed: list[bytes]) -> None:
+    id = share(archive, "quotes.csv", b"acme " + b'"' * 200_000)
+    wait_until_read(archive, 1)
+    assert found(archive, "acme") == [id]
