@@ -13,6 +13,7 @@ type LoggedIn = Omit<Post["login"], "Token">;
 type Consistency = { consistency?: "linearizable" | "local"; min_index?: number };
 type Cursor = Consistency & { before?: number; after?: number; around?: number; thread?: number } & Query;
 type RoomQuery = Consistency & { prefix?: string; after?: string; limit?: number } & Query;
+type SearchOptions = { match?: "exact" | "similar" | "fuzzy"; notes?: boolean };
 type PageQuery = { limit?: number; before?: number | null; after?: number | null; order?: string };
 type StoredFile = Pick<api.File, "Hash"> & Partial<api.File>;
 type Bytes = Blob | ArrayBuffer | ArrayBufferView;
@@ -254,7 +255,12 @@ export class RaftChat extends Calls {
   messages(room: string, cursor?: Cursor, limit?: number): Promise<{ messages: Get["rooms/{}"]; hasOlder: boolean; hasNewer: boolean; index: number }>;
   messageAt(room: string, date: Date): Promise<Get["rooms/{}/at"]["ID"]>;
   /** Finds messages, newest first. For more, pass `next` as `before`; with `order: "oldest"`, as `after`. */
-  search(query: string, page?: PageQuery & { notes?: boolean }): Promise<ResultPage<"search">>;
+  search(query: string, page?: PageQuery & SearchOptions & { order?: "newest" | "oldest" }): Promise<ResultPage<"search">>;
+  /** Finds conversations, the most relevant first. For more, pass `next` as `cursor`. */
+  search(
+    query: string,
+    page: PageQuery & SearchOptions & { order: "relevance"; cursor?: string | null },
+  ): Promise<Omit<ResultPage<"search">, "next"> & { next: string | null }>;
   mentions(page?: PageQuery): Promise<ResultPage<"me/mentions">>;
   pins(room: string): Promise<{ messages: Get["rooms/{}/pins"]; index: number }>;
 

@@ -955,6 +955,25 @@ export type Found = {
     Passage: string;
     Marks: number[][];
   }[];
+  Conversation?: FoundConversation;
+  Lacks?: string[];
+};
+
+export type FoundConversation = {
+  ID: number;
+  Replies: number;
+  Posts: FoundPost[];
+};
+
+export type FoundPost = {
+  Post: Message;
+  Marks: number[][];
+  InFiles?: {
+    Hash: string;
+    Name: string;
+    Passage: string;
+    Marks: number[][];
+  }[];
 };
 
 export type FrameProblem = {

@@ -13,11 +13,13 @@ export const searchQuery = (q, page) => ({
   }),
   ...(page.match && { match: page.match }),
   ...(page.notes && { notes: true }),
+  ...(page.cursor && { cursor: page.cursor }),
   ...pageQuery(page),
 });
 
 export async function resultPage(response, order = "") {
   const [link, results] = [response.headers.get("Link") ?? "", await response.json()];
+  if (order === "relevance") return { results, next: /[?&]cursor=([\w-]+)/.exec(link)?.[1] ?? null };
   const next = (order === "oldest" ? /[?&]after=(\d+)/ : /[?&]before=(\d+)/).exec(link);
   return { results, next: next && Number(next[1]) };
 }

@@ -323,6 +323,7 @@ export class RaftChat extends Calls {
 
   // { results: [{ RoomName, Post, Marks }], next }, newest first. page: limit, and before: an earlier answer's `next`,
   // which is null at the end. With order: "oldest", pass `next` as `after`. Throws Problem.
+  // order: "relevance" gives a row for each conversation, the best first. Then pass `next` as `cursor`.
   // match: "similar" also finds other forms of the words, and "fuzzy" typos too.
   async search(q, page = {}) {
     return resultPage(await this.#open("search", searchQuery(q, page)), page.order);

@@ -39,14 +39,22 @@ EPILOG = api.example(
 @click.option(
     "--match",
     type=click.Choice(["exact", "similar", "fuzzy"]),
-    default="exact",
+    help="similar also finds other forms of a word, and compounds with it. fuzzy also allows a typo."
+    " The default is exact, and similar with --order relevance.",
+)
+@click.option(
+    "--order",
+    type=click.Choice(["newest", "oldest", "relevance"]),
+    default="newest",
     show_default=True,
-    help="similar also finds other forms of a word, and compounds with it. fuzzy also allows a typo.",
+    help="relevance shows the best conversations, also those that lack some words. Replies are indented.",
 )
 @click.option("--notes", is_flag=True, help="Also search the notes of rooms.")
 @api.json_array_option
-def search(url: str, query: tuple[str, ...], limit: int, match: str, notes: bool, as_json: bool) -> None:
-    """Find messages, newest first.
+def search(
+    url: str, query: tuple[str, ...], limit: int, match: str | None, order: str, notes: bool, as_json: bool
+) -> None:
+    """Find messages, or the conversations that best answer a question.
 
     QUERY has words, "a phrase", begin*, *end, -without, from:NAME, in:ROOM, in:@NAME, mentions:me, has:file, has:link,
     thread:ID, and before:, after: or on: with a date. Private rooms need a member's token in RAFTCHAT_TOKEN or
@@ -58,17 +66,18 @@ def search(url: str, query: tuple[str, ...], limit: int, match: str, notes: bool
     if unknown := [word for word in query if word.startswith("--")]:
         raise click.NoSuchOption(unknown[0])
     with api.exit_on_error():
-        found = list(islice(_results(url, " ".join(query), limit, match, notes), limit))
+        found = list(islice(_results(url, " ".join(query), limit, match, order, notes), limit))
     if as_json:
         click.echo(terminal.as_json(found))
     elif found:
-        click.echo("\n".join(map(_line, found)))
+        click.echo("\n".join(map(_lines, found)))
     else:
         output.echo("No message matches.", err=True)
 
 
-def _results(url: str, query: str, limit: int, match: str, notes: bool) -> Iterator[dict[str, Any]]:
-    given = {"q": query, "limit": limit, "match": match} | ({"notes": "true"} if notes else {})
+def _results(url: str, query: str, limit: int, match: str | None, order: str, notes: bool) -> Iterator[dict[str, Any]]:
+    given = {"q": query, "limit": limit, "order": order}
+    given |= ({"match": match} if match else {}) | ({"notes": "true"} if notes else {})
     if not _has_own_zone(url):
         given |= {"utc_offset": time.localtime().tm_gmtoff // 60, "time_zone": _time_zone()}
     for page in api.ask_pages(api.over_http(url), f"/search?{urlencode(given, errors='replace')}"):
@@ -89,6 +98,13 @@ def _time_zone() -> str:
     """The name of the local time zone. If this is none, the node uses the offset."""
     setting = os.environ.get("TZ", "/etc/localtime").removeprefix(":")
     return (os.path.realpath(setting) if setting.startswith("/") else setting).rpartition("zoneinfo/")[2]
+
+
+def _lines(found: dict[str, Any]) -> str:
+    """Return a line for each message of a result, and one for the words that it lacks."""
+    posts = found["Conversation"]["Posts"] if "Conversation" in found else [found]
+    lacks = [terminal.as_text(f"without: {' '.join(found['Lacks'])}")] if found.get("Lacks") else []
+    return "\n    ".join([*(_line(found | each) for each in posts), *lacks])
 
 
 def _line(found: dict[str, Any]) -> str:

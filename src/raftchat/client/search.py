@@ -14,6 +14,17 @@ from raftchat.client.json_values import only_given
 
 
 @dataclass(frozen=True, slots=True)
+class FoundConversation:
+    """The thread of a result, or its message if that has no replies."""
+
+    id: int
+    """Of its first message."""
+    replies: int
+    posts: tuple[Found, ...]
+    """Up to three, oldest first: the first message, and those that match best or its likely answer."""
+
+
+@dataclass(frozen=True, slots=True)
 class Found:
     room: str
     message: Message
@@ -23,12 +34,21 @@ class Found:
     """In a fuzzy search: each word of the query that matched as a typo, and the message's word."""
     is_note: bool = False
     """It is the room's note. `message` has its text, its last editor, and its version as the ID."""
+    conversation: FoundConversation | None = None
+    """In a search by relevance, where `message` is what matches best in it."""
+    lacks: tuple[str, ...] = ()
+    """In a search by relevance: the plain words of the query that the conversation does not have."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Found:
         marks = tuple(slice(*mark) for mark in value["Marks"])
         message = Message.from_json(value["Post"])
-        return cls(value["RoomName"], message, marks, value.get("Corrections", {}), value.get("IsNote", False))
+        room, conversation = value["RoomName"], None
+        if thread := value.get("Conversation"):
+            posts = tuple(cls.from_json({"RoomName": room, **each}) for each in thread["Posts"])
+            conversation = FoundConversation(thread["ID"], thread["Replies"], posts)
+        corrections, is_note, lacks = value.get("Corrections", {}), value.get("IsNote", False), value.get("Lacks", ())
+        return cls(room, message, marks, corrections, is_note, conversation, tuple(lacks))
 
 
 class SearchCalls(PlainCalls):
@@ -40,7 +60,8 @@ class SearchCalls(PlainCalls):
         utc_offset_minutes: int | None = None,
         time_zone: str | None = None,
         oldest_first: bool = False,
-        match: Literal["exact", "similar", "fuzzy"] = "exact",
+        by_relevance: bool = False,
+        match: Literal["exact", "similar", "fuzzy"] | None = None,
         notes: bool = False,
     ) -> AsyncIterator[Found]:
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs.
@@ -49,15 +70,17 @@ class SearchCalls(PlainCalls):
         Without both, they are days in the account's time zone.
         `oldest_first` turns the order around. `match="similar"` also finds other forms of the words and compounds with
         them, and `"fuzzy"` also allows a typo in each word.
+        `by_relevance` gives one result for each conversation, the best first, also if it lacks some words. It matches
+        similar words unless `match` says otherwise.
         `notes` also searches the notes of rooms.
         """
-        params = {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone}
-        if match != "exact":
-            params["match"] = match
+        if oldest_first and by_relevance:
+            raise ValueError("give oldest_first or by_relevance, not both")
+        params = {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone, "match": match}
         if notes:
             params["notes"] = "true"
-        if oldest_first:
-            params["order"] = "oldest"
+        if oldest_first or by_relevance:
+            params["order"] = "oldest" if oldest_first else "relevance"
         return self._found("/search", params, before)
 
     def mentions(self, *, before: int | None = None) -> AsyncIterator[Found]:

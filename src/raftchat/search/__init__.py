@@ -12,6 +12,8 @@
 | `indexer.py` | keeps the indexes of a log up to date |
 | `_match.pyx`, `find.py` | search a log, newest first |
 | `in_files.py`, `file_passages.py` | find messages by the text inside their files, and quote that |
+| `ranked_words.py`, `_passages.pyx`, `passage_search.py` | collect the texts that have any word of a query |
+| `_scores.pyx`, `conversations.py`, `ranking.py` | order conversations by relevance |
 | `notes.py` | searches the notes of rooms, which are not in the log |
 | `keyword_patterns.py`, `inflection.py` | turn a keyword into the phrases that ring for it |
 | `_phrases.pyx`, `keywords.py` | find everybody's keywords in a text |

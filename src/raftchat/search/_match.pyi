@@ -24,7 +24,6 @@ class Records:
     def skip(self, offset: int, index: int, size_bytes: int) -> tuple[int, int]:
         """The offset and lowest index of the record after `size_bytes` or more. Stops at the segment's `last_index`."""
 
-@final
 class Matcher:
     """A hit is (index, key, whether it is an edit). Hits come newest first."""
 

@@ -9,10 +9,10 @@ from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free
 
 from raftchat.log.record cimport (
-    FINE, HEADER_BYTES, HEADER_CUT, KIND_EDIT_, KIND_POST_, Fault, Record, Salt, hash_function, reason_of, record_fault,
+    FINE, HEADER_BYTES, HEADER_CUT, KIND_EDIT_, KIND_POST_, Fault, Record, hash_function, reason_of, record_fault,
     record_size, salt_start, sizes_fault
 )
-from raftchat.search._terms cimport Terms, memmem, read_terms
+from raftchat.search._terms cimport memmem, read_terms
 
 from raftchat.log.header import CorruptLog
 from raftchat.search._runs import STEP_RECORDS
@@ -23,14 +23,6 @@ cdef size_t ALIGNMENT_BYTES = 8
 
 @cython.final
 cdef class Records:
-    cdef const uint8_t[::1] held
-    cdef const char *data
-    cdef size_t size
-    cdef uint64_t last_index
-    cdef str path
-    cdef Salt salt
-    cdef readonly bint has_damage
-
     def __init__(self, segment):
         self.held = segment.data
         self.data = <const char *>&self.held[0]
@@ -104,22 +96,21 @@ cdef class Records:
         return offset, index
 
 
-@cython.final
-cdef class Matcher:
-    cdef Terms terms
-    cdef list clauses
-    cdef bint with_words
-    cdef uint64_t first_id, last_id
+cdef list conditions_of(clauses):
+    """Return clauses in the form that `Matcher.satisfies` takes."""
+    return [(tuple(each.patterns), each.negated, each.unless, each.variants) for each in clauses]
 
+
+cdef class Matcher:
     def __init__(self, clauses, uint64_t first_id, uint64_t last_id):
-        self.clauses = [(tuple(each.patterns), each.negated, each.unless, each.variants) for each in clauses]
+        self.clauses = conditions_of(clauses)
         self.with_words = any([clause.is_text for clause in clauses])
         self.first_id, self.last_id = first_id, last_id
 
     def __dealloc__(self):
         free(self.terms.data)
 
-    cdef inline bint has(self, bytes pattern) noexcept:
+    cdef bint has(self, bytes pattern) noexcept:
         return memmem(self.terms.data, self.terms.size, PyBytes_AS_STRING(pattern), PyBytes_GET_SIZE(pattern)) != NULL
 
     cdef bint has_variant(self, tuple variants) except -1:
@@ -132,12 +123,16 @@ cdef class Matcher:
         return False
 
     cdef bint accepts(self, const Record *record) except -1:
+        if not read_terms(&self.terms, record, self.with_words):
+            raise MemoryError
+        return self.satisfies(self.clauses)
+
+    cdef bint satisfies(self, list conditions) except -1:
+        """Whether the terms that were read last satisfy all of these."""
         cdef tuple patterns, variants
         cdef bytes pattern, unless
         cdef bint negated, found
-        if not read_terms(&self.terms, record, self.with_words):
-            raise MemoryError
-        for patterns, negated, unless, variants in self.clauses:
+        for patterns, negated, unless, variants in conditions:
             found = False
             for pattern in patterns:
                 if self.has(pattern):

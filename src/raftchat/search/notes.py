@@ -21,6 +21,25 @@ from raftchat.search.find import Found
 from raftchat.search.query import Query
 
 
+def notes_within(state: ChatState, query: Query, before: int) -> list[Found]:
+    """Return the notes that satisfy all of a query but its clauses, in hidden rooms too."""
+    since_ms, until_ms = query.since_ms or 0, inf if query.until_ms is None else query.until_ms
+    return [
+        Found(note.version, key, note.version)
+        for key, note in state.notes.all()
+        if query.first_id <= note.version < before
+        and since_ms <= note.changed_ms < until_ms
+        and passes(state, query.filters, key, note.version)
+    ]
+
+
+def note_record(state: ChatState, note: Found, changed_ms: int) -> tuple[dict[str, Any], bytes]:
+    """Return a current note in the form of a message, and of that message's record."""
+    fields = {"User": state.notes.editor(state, note.key), "Message": state.notes.text(note.key)}
+    post = {"ID": note.id, "PostedAt": rfc3339(changed_ms).decode(), **fields}
+    return post, pack(KIND_POST, note.key, orjson.dumps(fields)[1:-1])
+
+
 class NoteSearch:
     """Finds the first `limit` notes with a version below `before`, in the rooms whose key `sees` accepts."""
 
@@ -36,14 +55,7 @@ class NoteSearch:
     ) -> None:
         self._state, self._sees, self._limit, self._oldest_first = state, sees, limit, oldest_first
         self._matcher = Matcher(query.clauses, 0, before)
-        since_ms, until_ms = query.since_ms or 0, inf if query.until_ms is None else query.until_ms
-        self._candidates = [
-            Found(note.version, key, note.version)
-            for key, note in state.notes.all()
-            if query.first_id <= note.version < before
-            and since_ms <= note.changed_ms < until_ms
-            and passes(state, query.filters, key, note.version)
-        ]
+        self._candidates = notes_within(state, query, before)
         self.posts: dict[Found, dict[str, Any]] = {}
         """The notes that match, each in the form of a message."""
 
@@ -54,9 +66,9 @@ class NoteSearch:
             if len(self.posts) == self._limit:
                 return
             if self.is_current(one) and (note := notes.get(one.key)):
-                fields = {"User": notes.editor(self._state, one.key), "Message": notes.text(one.key)}
-                if self._matcher.matches(pack(KIND_POST, one.key, orjson.dumps(fields)[1:-1])):
-                    self.posts[one] = {"ID": one.id, "PostedAt": rfc3339(note.changed_ms).decode(), **fields}
+                post, record = note_record(self._state, one, note.changed_ms)
+                if self._matcher.matches(record):
+                    self.posts[one] = post
                 yield
 
     def is_current(self, found: Found) -> bool:

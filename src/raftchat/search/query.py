@@ -143,12 +143,17 @@ def parse(
     zone: tzinfo = UTC,
     people: Container[int] | None = None,
     match: str = "exact",
+    *,
+    is_ranked: bool = False,
 ) -> Query:
-    """Dates are days in `zone`. `people`: the only accounts that `me` sees. `match`: see MATCHES. Raises BadQuery."""
+    """Dates are days in `zone`. `people`: the only accounts that `me` sees. `match`: see MATCHES. Raises BadQuery.
+
+    A query for a ranking may be a pasted question: it may have any number of plain words, and a stray quotation mark.
+    """
     if len(text) > QUERY_MAX_CHARACTERS:
         raise BadQuery("A search has at most {max_characters:,} characters.", max_characters=QUERY_MAX_CHARACTERS)
-    parts = _PART.findall(text)
-    if len(parts) > PARTS_MAX:
+    parts = _PART.findall(_without_open_quotation(text) if is_ranked else text)
+    if sum(bool(not is_ranked or any(part[:4])) for part in parts) > PARTS_MAX:
         raise BadQuery("A search has at most {max} words, phrases and operators.", max=PARTS_MAX)
     parser = _Parser(state, me, zone, people)
     exact = set(" ".join(_OTHER_QUOTATION.findall(text)).split())
@@ -166,6 +171,14 @@ def parse(
         else:
             parser.plain_word(bare, "similar" if match == "exact" and _has_open_start(bare) else match)
     return parser.finish()
+
+
+def _without_open_quotation(text: str) -> str:
+    """Drop a quotation mark that nothing closes, as in `my 27" screen`, unless it follows an operator or a minus."""
+    places = [at for at, character in enumerate(text) if character in _QUOTES]
+    if len(places) % 2 == 0 or text[: places[-1]].endswith((*_MINUS, *_COLON)):
+        return text
+    return f"{text[: places[-1]]} {text[places[-1] + 1 :]}"
 
 
 def _unknown_filter(typed: str, known: str) -> BadQuery:

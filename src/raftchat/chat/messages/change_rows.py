@@ -41,6 +41,10 @@ class ChangeRows:
         row = self._of_message.get(message_id)
         return None if row is None or self._dead.has(row[0], message_id) else Change(row[0], row[1], bool(row[2]))
 
+    def rows_of(self, ids: Sequence[int]) -> dict[int, tuple[Any, ...]]:
+        """Like `of` for many ascending IDs, as plain tuples and with dead rows. That takes no Python for each."""
+        return self._of_message.get_many((), ids)
+
     def version_of(self, message_id: int) -> int:
         """Return the entry that has given the message its present form: its last change, or else its post."""
         return change.entry if (change := self.of(message_id)) else message_id

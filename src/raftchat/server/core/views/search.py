@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Iterable, Sequence
 from datetime import tzinfo
 from functools import partial
+from typing import Any
 
 import orjson
 
@@ -28,13 +30,13 @@ _SHARES_MAX = 40
 
 
 def parse_search(
-    services: Services, session: Session | None, text: str, zone: tzinfo | None, match: str
+    services: Services, session: Session | None, text: str, zone: tzinfo | None, match: str, *, is_ranked: bool = False
 ) -> language.Query:
     """`zone`: of its dates. None: the account's, or UTC. Raises Problem `invalid_search`."""
     zone = zone or zone_named(services.replica.state.profiles.of(session.account.id).time_zone if session else "")
     try:
         account, people = session.account if session else None, services.visibility.people(session)
-        return language.parse(text, services.replica.state, account, zone, people, match)
+        return language.parse(text, services.replica.state, account, zone, people, match, is_ranked=is_ranked)
     except language.BadQuery as error:
         raise as_problem(error) from None
 
@@ -68,6 +70,15 @@ async def search_page(
         page = _Page(services, search, notes, wanted, most)
         await services.searches.run(client, page.find)
         return page.body(), page.cursor, index
+
+
+def corrections_in(posts: Iterable[dict[str, Any]], clauses: Sequence[language.Clause]) -> dict[str, str]:
+    """Return a row's `Corrections`, from all searched texts of its messages."""
+    texts = []
+    for post in posts:
+        files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
+        texts += [post["Message"], *files, post.get("LinkPreview", {}).get("Title", "")]
+    return language.corrections("\n".join(texts), clauses)
 
 
 class _Page:
@@ -125,9 +136,7 @@ class _Page:
         post = note or orjson.loads(self._services.replica.messages(found.key, [found.id]))[0]
         marks = language.marks(post["Message"], self._wanted.clauses)
         row = {"RoomName": found.key.decode(), "Post": post, "Marks": marks} | ({"IsNote": True} if note else {})
-        files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
-        title = post.get("LinkPreview", {}).get("Title", "")
-        if corrections := language.corrections("\n".join([post["Message"], *files, title]), self._wanted.clauses):
+        if corrections := corrections_in([post], self._wanted.clauses):
             row["Corrections"] = corrections
         replica = self._services.replica
         if not note and (passages := in_files(replica.reader, replica.state, found.id, self._wanted.clauses)):

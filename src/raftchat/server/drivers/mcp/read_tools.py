@@ -16,6 +16,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.views.inbox import inbox_page
 from raftchat.server.core.views.pages import PageRequest, Pages
+from raftchat.server.core.views.ranked_search import Cursor, ranked_page
 from raftchat.server.core.views.rooms import my_rooms_page
 from raftchat.server.core.views.search import parse_search, search_page
 from raftchat.server.core.views.tasks import Places, own_tasks, page_of, room_tasks
@@ -138,9 +139,14 @@ async def _page(context: Context, name: bytes, how: str, cursor: int, limit: int
 class _Search(Shape):
     query: Annotated[str, Rule("Words and filters, such as: deploy from:zoe in:ops after:2026-01-31")]
     match: Annotated[
-        Literal["exact", "similar", "fuzzy"],
-        Rule("similar: also other forms of the words, and compounds with them. fuzzy: also one typo in a word."),
-    ] = "exact"
+        Literal["exact", "similar", "fuzzy"] | UnsetType,
+        Rule(
+            "similar: also other forms of the words, and compounds with them. fuzzy: also one typo in a word."
+            " Default: similar, and exact with Order=newest."
+        ),
+    ] = UNSET
+    order: Annotated[Literal["relevance", "newest"], Rule("Which come first.")] = "relevance"
+    cursor: Annotated[str | UnsetType, Rule("For more results by relevance: the Cursor of the last ones.")] = UNSET
     notes: Annotated[bool, Rule("true: also search the rooms' notes.")] = False
     before: _Before = UNSET
     limit: _Limit = 20
@@ -181,12 +187,33 @@ async def _tasks(context: Context, wish: _Tasks) -> Json:
 async def _search(context: Context, wish: _Search) -> Json:
     services, session = context.services, context.session
     await services.wait_current()
-    wanted = parse_search(services, session, wish.query, None, wish.match)
+    if wish.order == "relevance":
+        return await _search_by_relevance(context, wish)
+    if wish.cursor is not UNSET:
+        raise Problem("invalid_query", "Cursor needs Order=relevance. Order=newest takes Before.")
+    wanted = parse_search(services, session, wish.query, None, given(wish.match) or "exact")
     limit = min(wish.limit, LIMIT_MAX)
     body, before, _ = await search_page(
         services, session, context.client, wanted, given(wish.before), limit, with_notes=wish.notes
     )
     return _found(body, before, "IsNote")
+
+
+async def _search_by_relevance(context: Context, wish: _Search) -> Json:
+    services, session, limit = context.services, context.session, min(wish.limit, LIMIT_MAX)
+    wanted = parse_search(services, session, wish.query, None, given(wish.match) or "similar", is_ranked=True)
+    cursor = Cursor.parse(given(wish.cursor)).below(given(wish.before))
+    page = await ranked_page(services, session, context.client, wanted, cursor, limit, with_notes=wish.notes)
+    shown = fitting(map(_with_context, page.rows))
+    following = page.cursors[len(shown)] if len(shown) < len(page.rows) else page.following
+    return _with_cursors({"Messages": shown}, Cursor=None if following is None else following.text)
+
+
+def _with_context(row: Json) -> Json:
+    posts = [each["Post"] for each in row["Conversation"]["Posts"]] if "Conversation" in row else []
+    context = [brief(post) for post in posts if post["ID"] != row["Post"]["ID"]]
+    members = {name: row.get(name) for name in ("RoomName", "IsNote", "Lacks")} | {"Context": context}
+    return _message(row) | {name: value for name, value in members.items() if value}
 
 
 async def _inbox(context: Context, wish: _Inbox) -> Json:
@@ -216,11 +243,11 @@ def _message(row: Json) -> Json:
     return brief(row["Post"]) | question
 
 
-def _found_schema(optional: Json | None = None, **members: Json) -> Json:
+def _found_schema(optional: Json | None = None, cursors: Json | None = None, **members: Json) -> Json:
     members = {"RoomName": TEXT, **members}
     properties = members | MESSAGE["properties"] | (optional or {})
     row = MESSAGE | {"required": [*members, *MESSAGE["required"]], "properties": properties}
-    return api.shape({"Messages": array(row)}, Before=_OLDER)
+    return api.shape({"Messages": array(row)}, Before=_OLDER, **(cursors or {}))
 
 
 def _with_cursors(result: Json, **cursors: int | str | None) -> Json:
@@ -268,16 +295,25 @@ TOOLS = (
         name="search",
         title="Search messages",
         description=(
-            "Find messages in all rooms that you may read, newest first. It matches whole words, not meanings, and"
-            " all parts of Query must hold, so use few words. Case and accents do not matter. Parts: word,"
-            ' "a phrase", prefix*, *suffix, from:NAME, from:me, in:ROOM, in:@NAME (direct messages), mentions:NAME,'
-            " mentions:me, has:file, has:link, thread:ID; a minus in front excludes. on:2026-12-01, before:DATE and"
-            " after:DATE use your account's time zone, and the last two exclude that day. If the result has Before,"
-            " call again with it for more, even if it has no messages. read_room with Around shows a message's"
-            " context."
+            "Find conversations in all rooms that you may read, the most relevant first. It matches words, not"
+            " meanings: give several telling ones, or a whole question. A result is the message that matches best,"
+            " with Context from its thread, and may lack some words. Order=newest lists messages that have all words."
+            ' Case and accents do not matter. These parts must always hold: "a phrase", from:NAME, from:me, in:ROOM,'
+            " in:@NAME (direct messages), mentions:NAME, mentions:me, has:file, has:link, has:replies, has::eyes:,"
+            " is:pinned, is:open, is:done, assignee:NAME, thread:ID; a minus in front excludes, also a word."
+            " prefix* and *suffix are words. on:2026-12-01, before:DATE and after:DATE use your account's time zone,"
+            " and the last two exclude that day. If the result has Cursor or Before, call again with it for more, even"
+            " if it has no messages. read_thread has a whole thread."
         ),
         arguments=_Search,
-        result=_found_schema({"IsNote": described(FLAG, "It is no message, but the room's note: see read_note.")}),
+        result=_found_schema(
+            {
+                "IsNote": described(FLAG, "It is no message, but the room's note: see read_note."),
+                "Context": described(array(MESSAGE), "Its thread's first message, and replies that match or answer."),
+                "Lacks": described(array(TEXT), "The words of Query that the conversation does not have."),
+            },
+            {"Cursor": described(TEXT, "There are more results: call again with this Cursor.")},
+        ),
         run=_search,
     ),
     Tool(

@@ -6,6 +6,7 @@ Knows pages and rights. Does not know the query language or the index (`search/`
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Sequence
 from datetime import datetime, timedelta, timezone, tzinfo
 from urllib.parse import quote, urlencode
 
@@ -13,10 +14,12 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.profile_texts import fitted_time_zone
+from raftchat.chat.compact_json import compact_json
 from raftchat.chat.messages.pagination import Undeleted
 from raftchat.chat.time_zones import zone_named
 from raftchat.config import Config
 from raftchat.search import query as language
+from raftchat.search.conversations import SHOWN_MAX
 from raftchat.search.find import first_index_dated
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.access.respond import json_response
@@ -28,6 +31,7 @@ from raftchat.server.core.http.query import Query, whole_number
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.ranked_search import Cursor, ranked_page
 from raftchat.server.core.views.search import parse_search, search_page
 from raftchat.server.drivers.routes.request import addressed_room_of, client_of, own_session, query_of
 from raftchat.server.drivers.routes.rooms import redirect_to_room
@@ -38,7 +42,7 @@ _OFFSET_MAX = timedelta(days=1, microseconds=-1)
 _OFFSET = {"type": "integer", "minimum": -_UTC_OFFSET_MAX_MINUTES, "maximum": _UTC_OFFSET_MAX_MINUTES, "default": 0}
 _RESULTS = api.answer(
     {"type": "array", "items": api.ref("Found")},
-    "Newest first, unless `order` is `oldest`",
+    "Newest first, unless `order` says otherwise",
     headers=api.INDEX_HEADER | api.LINK_HEADER,
 )
 _WORDS = api.query(
@@ -53,18 +57,23 @@ _WORDS = api.query(
 )
 _MATCH = api.query(
     "match",
-    {"type": "string", "enum": list(language.MATCHES), "default": "exact"},
+    {"type": "string", "enum": list(language.MATCHES)},
+    "The default is `exact`, and `similar` with `order=relevance`. "
     "`similar` also finds other forms and spellings of a word, and compounds with it. A leading `*` asks for that for"
     " one word. `fuzzy` also allows one typo in a word, and gives `Corrections`. Quoted and excluded words stay exact.",
 )
 
 
-def _paging(config: Config) -> list[Json]:
+_ORDERS = ("newest", "oldest")
+_RELEVANCE = "relevance"
+
+
+def _paging(config: Config, orders: Sequence[str] = _ORDERS) -> list[Json]:
     return [
         api.limit(config.search_limit_default, config.search_limit_max),
         api.query("before", api.INDEX, "Only messages with a lower ID."),
         api.query("after", api.INDEX, "Only messages with a higher ID."),
-        api.query("order", {"type": "string", "enum": ["newest", "oldest"], "default": "newest"}, "Which come first."),
+        api.query("order", {"type": "string", "enum": list(orders), "default": "newest"}, "Which come first."),
         *api.CONSISTENCY,
     ]
 
@@ -81,6 +90,10 @@ def _paging(config: Config) -> list[Json]:
         " `--force`. Chinese, Japanese, Korean and Thai are found inside a sentence. After"
         f" {config.search_time_max_ms / 1000:g} s, or sooner if others wait, a page ends early, perhaps empty, with a"
         " `Link` to the rest. A search that meets a damaged record fails with 503 `unreadable`, as a page does."
+        "\n\nWith `order=relevance`, a row is a conversation: a thread, or a message without replies. The best come"
+        " first, and a page never ends early. Plain words may be many, and may be missing: see `Lacks`. Some message of"
+        " the conversation has each quoted word, and none an excluded one. Only messages that satisfy the filters"
+        " count. A query with nothing but filters gives its newest messages."
     ),
     parameters=lambda config: [
         _WORDS | {"required": True},
@@ -88,7 +101,8 @@ def _paging(config: Config) -> list[Json]:
         api.query("notes", {"type": "boolean", "default": False}, "Also search the notes of rooms: see `IsNote`."),
         api.query("time_zone", {"type": "string"}, "For dates: a name such as Europe/Berlin. Default: the account's."),
         api.query("utc_offset", _OFFSET, "For dates, if `time_zone` is missing or unknown: minutes east of UTC."),
-        *_paging(config),
+        *_paging(config, (*_ORDERS, _RELEVANCE)),
+        api.query("cursor", {"type": "string"}, "With `order=relevance`: where a page begins, as `Link` gives it."),
     ],
 )
 async def _search(services: Services, request: Request) -> Response:
@@ -98,9 +112,16 @@ async def _search(services: Services, request: Request) -> Response:
     await services.wait_readable(given.local(), given.min_index())
     if text is None and services.visibility.sees(session, b"search"):
         return redirect_to_room(services, request, b"search")
-    if (match := given.text("match") or "exact") not in language.MATCHES:
+    if (order := given.text("order")) not in (None, *_ORDERS, _RELEVANCE):
+        raise Problem("invalid_query", "order must be newest, oldest or relevance.")
+    is_ranked = order == _RELEVANCE
+    if (match := given.text("match") or ("similar" if is_ranked else "exact")) not in language.MATCHES:
         raise Problem("invalid_query", "match must be exact, similar or fuzzy.")
-    wanted = parse_search(services, session, text or "", zone, match)
+    wanted = parse_search(services, session, text or "", zone, match, is_ranked=is_ranked)
+    if is_ranked:
+        return await _ranked_results(services, request, given, wanted)
+    if given.text("cursor") is not None:
+        raise Problem("invalid_query", "cursor needs order=relevance. The other orders take before or after.")
     return await _results(services, request, given, wanted, "/search", with_notes=given.flag("notes"))
 
 
@@ -125,18 +146,35 @@ async def _results(
 ) -> Response:
     config, session = services.config, session_of(request.scope)
     most, before = given.limit(config.search_limit_default, config.search_limit_max), given.position("before")
-    if (order := given.text("order")) not in (None, "newest", "oldest"):
+    if (order := given.text("order")) not in (None, *_ORDERS):
         raise Problem("invalid_query", "order must be newest or oldest.")
     wanted.first_id, is_oldest = max(wanted.first_id, (given.position("after") or 0) + 1), order == "oldest"
     body, cursor, index = await search_page(
         services, session, client_of(request), wanted, before, most, is_oldest, with_notes=with_notes
     )
+    following = {} if cursor is None else {"after" if is_oldest else "before": cursor, "limit": most}
+    return _page_response(services, given, path, body, following, index)
+
+
+async def _ranked_results(services: Services, request: Request, given: Query, wanted: language.Query) -> Response:
+    config, session = services.config, session_of(request.scope)
+    most = given.limit(config.search_limit_default, config.search_limit_max)
+    cursor = Cursor.parse(given.text("cursor", strict=True)).below(given.position("before"))
+    wanted.first_id = max(wanted.first_id, (given.position("after") or 0) + 1)
+    page = await ranked_page(
+        services, session, client_of(request), wanted, cursor, most, with_notes=given.flag("notes")
+    )
+    following = {} if page.following is None else {"cursor": page.following.text, "limit": most}
+    return _page_response(services, given, "/search", compact_json(page.rows), following, page.last_index)
+
+
+def _page_response(services: Services, given: Query, path: str, body: bytes, following: Json, index: int) -> Response:
+    """`following`: the parameters in which the next page differs, or none at the end."""
     headers: Headers = []
-    if cursor is not None:
+    if following:
         names = "q", "match", "notes", "time_zone", "utc_offset", "consistency", "order", "before", "after"
         kept = {name: value for name in names if (value := given.text(name))}
-        following = urlencode({**kept, "after" if is_oldest else "before": cursor, "limit": most}, quote_via=quote)
-        headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))
+        headers.append((b"link", f'<{path}?{urlencode(kept | following, quote_via=quote)}>; rel="next"'.encode()))
     response = json_response(services, body, headers=headers)
     response.headers["x-raft-index"] = str(index)
     return response
@@ -209,7 +247,8 @@ def _schemas(config: Config) -> Json:
         "maxItems": language.MARKS_MAX,
         "description": "Start and exclusive end of each matched part of the text, in code points.",
     }
-    members = {"RoomName": api.room_shape(config), "Post": api.ref("Message"), "Marks": marks}
+    shown = {"Post": api.ref("Message"), "Marks": marks}
+    members = {"RoomName": api.room_shape(config), **shown}
     corrections = {
         "type": "object",
         "additionalProperties": {"type": "string"},
@@ -228,4 +267,38 @@ def _schemas(config: Config) -> Json:
         "items": api.shape({"Hash": text, "Name": text, "Passage": passage, "Marks": marks}),
         "description": "Only in a search: those files of `Post` that have a word of `q` inside.",
     }
-    return {"Found": api.shape(members, RemindAt=remind_at, Corrections=corrections, IsNote=is_note, InFiles=in_files)}
+    lacks = {
+        "type": "array",
+        "items": {"type": "string"},
+        "description": "Only with `order=relevance`: the plain words of `q` that the conversation does not have.",
+    }
+    found = api.shape(
+        members,
+        RemindAt=remind_at,
+        Corrections=corrections,
+        IsNote=is_note,
+        InFiles=in_files,
+        Conversation=api.ref("FoundConversation"),
+        Lacks=lacks,
+    )
+    return {
+        "Found": found,
+        "FoundConversation": _conversation_schema(),
+        "FoundPost": api.shape(shown, InFiles=in_files),
+    }
+
+
+def _conversation_schema() -> Json:
+    posts = {
+        "type": "array",
+        "items": api.ref("FoundPost"),
+        "maxItems": SHOWN_MAX,
+        "description": "Oldest first: the first message unless it is gone, the row's `Post`, and replies that add"
+        " words. If only the first message matches, its likely answer follows it.",
+    }
+    members = {
+        "ID": api.ID | {"description": "Of its first message."},
+        "Replies": {"type": "integer", "minimum": 0},
+        "Posts": posts,
+    }
+    return api.shape(members) | {"description": "Only with `order=relevance`, where `Post` is what matches best in it."}

@@ -124,6 +124,19 @@ def pages(office: Office, tool: str, cursor: str, **arguments: Any) -> list[list
         arguments[cursor] = result[cursor]
 
 
+def test_search_gives_conversations_by_relevance_and_its_cursor_leads_to_each_once(office: Office) -> None:
+    ids = [office.post(office.zoe, "long " * 1000, "big").json()["ID"] for _ in range(20)]
+    office.ask("POST", "/rooms/big", office.zoe, {"Message": "a short answer", "ReplyTo": ids[3]})
+
+    found = pages(office, "search", "Cursor", Query="long answer")
+
+    (best, second, *_), _ = found
+    assert sorted(row.get("Thread", row["ID"]) for page in found for row in page) == ids
+    assert (best["Message"], [each["ID"] for each in best["Context"]]) == ("a short answer", [ids[3]])
+    assert ("Lacks" in best, second["Lacks"]) == (False, ["answer"])
+    assert office.refusal(office.yan, "search", Query="long", Order="newest", Cursor="1-1").startswith("invalid_query")
+
+
 @pytest.mark.slow
 def test_answers_are_bounded_and_their_cursors_lead_to_every_message_once(office: Office) -> None:
     text = "@yan " + "long " * 1000
@@ -134,7 +147,7 @@ def test_answers_are_bounded_and_their_cursors_lead_to_every_message_once(office
         ("read_room", "Before", {"RoomName": "big"}),
         ("read_room", "After", {"RoomName": "big", "After": 0}),
         ("read_thread", "After", {"RoomName": "big", "ID": ids[9]}),
-        ("search", "Before", {"Query": "long"}),
+        ("search", "Before", {"Query": "long", "Order": "newest"}),
         ("inbox", "Before", {}),
     ]:
         found = pages(office, tool, cursor, **arguments)
@@ -253,14 +266,14 @@ def test_a_bot_works_in_a_closed_team_until_it_is_disabled(office: Office) -> No
 
 
 def test_a_token_that_ends_during_a_search_gets_no_results(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
-    search_page = read_tools.search_page
+    ranked_page = read_tools.ranked_page
 
     async def search_and_expire(services: Any, session: Any, *arguments: Any, **options: Any) -> Any:
-        page = await search_page(services, session, *arguments, **options)
+        page = await ranked_page(services, session, *arguments, **options)
         session.expires_ms = 0
         return page
 
-    monkeypatch.setattr(read_tools, "search_page", search_and_expire)
+    monkeypatch.setattr(read_tools, "ranked_page", search_and_expire)
     assert office.rpc(office.yan, "tools/call", name="search", arguments={"Query": "welcome"}).status_code == 401
 
 

@@ -1,0 +1,243 @@
+"""Counts the words of a query in records, in one pass over the terms of each. `_passages.pyi` describes the classes.
+
+Does not know whether a message still exists.
+"""
+
+cimport cython
+from cpython.bytes cimport PyBytes_AS_STRING
+from libc.stdint cimport uint16_t
+from libc.stdlib cimport calloc, free, strtoull
+from libc.string cimport memchr, memcmp, memcpy, memset
+
+from raftchat.log.kept cimport KIND_FILE_TEXT_
+from raftchat.log.record cimport (
+    FINE, HEADER_BYTES, KIND_EDIT_, KIND_POST_, HashFunction, Record, hash_function, sizes_fault
+)
+from raftchat.search._match cimport Matcher, conditions_of
+from raftchat.search._terms cimport memmem, read_terms
+
+from raftchat.search.variants import JUDGED_MAX
+
+cdef enum:
+    OPENING_WORDS = 12
+    NEAR_WORDS = 3
+    WORDS_PER_COST = 32
+    LANES_MAX = WORDS_MAX + 2
+
+cdef HashFunction hash_of = hash_function()
+
+cdef struct Needle:
+    const char *text
+    size_t size
+    uint32_t following                  # the next one with the same two first bytes, + 1
+    uint32_t word
+    int variants                        # its place in `judges`, or -1 for a pattern
+
+
+@cython.final
+@cython.no_gc
+cdef class Passage:
+    @property
+    def root(self):
+        return self.thread or self.id
+
+
+@cython.final
+cdef class Quotas:
+    cdef uint64_t lanes[LANES_MAX]
+    cdef Py_ssize_t left[LANES_MAX]
+    cdef int count
+
+    def __init__(self, lanes, Py_ssize_t quota):
+        if len(lanes) > LANES_MAX:
+            raise ValueError("too many sets of words")
+        for lane in lanes:
+            self.lanes[self.count], self.left[self.count] = lane, quota
+            self.count += 1
+
+    def open(self):
+        return [self.lanes[at] for at in range(self.count)]
+
+    cdef inline bint wants(self, uint64_t words) noexcept:
+        cdef int at
+        for at in range(self.count):
+            if not self.lanes[at] & ~words:
+                return True
+        return False
+
+    def take(self, list passages not None):
+        cdef Passage passage
+        cdef int at
+        taken = []
+        for passage in passages:
+            if self.wants(passage.words):
+                taken.append(passage)
+            for at in range(self.count - 1, -1, -1):
+                if not self.lanes[at] & ~passage.words:
+                    self.left[at] -= 1 + passage.length // WORDS_PER_COST
+                    if self.left[at] <= 0:
+                        self.count -= 1
+                        self.lanes[at], self.left[at] = self.lanes[self.count], self.left[self.count]
+        return taken
+
+
+@cython.final
+cdef class WordCounter(Matcher):
+    cdef list words, exclusions, judges
+    cdef dict floors
+    cdef Quotas quotas
+    cdef Passage passage                # the next to be filled
+    cdef Needle *needles
+    cdef uint32_t needle_count
+    cdef uint32_t *first_needles        # by two bytes: the first needle that begins with them, + 1
+    cdef uint32_t last_places[WORDS_MAX]
+    cdef Py_ssize_t judged[WORDS_MAX]
+
+    def __init__(self, words, filters, exclusions):
+        if len(words) > WORDS_MAX:
+            raise ValueError("too many words")
+        Matcher.__init__(self, filters, 0, 0)
+        self.with_words, self.words, self.exclusions, self.judges = True, list(words), conditions_of(exclusions), []
+        self.floors, self.quotas = {}, Quotas((), 0)
+        count = sum([len(word.patterns) + sum([len(each.needles) for each in word.variants]) for word in self.words])
+        self.needles = <Needle *>calloc(count + 1, sizeof(Needle))
+        self.first_needles = <uint32_t *>calloc(1 << 16, sizeof(uint32_t))
+        if self.needles == NULL or self.first_needles == NULL:
+            raise MemoryError
+        for number, word in enumerate(self.words):
+            for variants in word.variants:
+                for needle in variants.needles:
+                    self.add_needle(needle, number, len(self.judges))
+                self.judges.append((variants.accepts, variants.max_bytes))
+            # The last are tried first, which spares judging the typed form as a variant.
+            for pattern in word.patterns:
+                self.add_needle(pattern, number, -1)
+
+    def __dealloc__(self):
+        free(self.needles)
+        free(self.first_needles)
+
+    cdef int add_needle(self, bytes text, uint32_t word, int variants) except -1:
+        cdef uint16_t pair
+        if len(text) < 2:
+            raise ValueError("a pattern has at least two bytes")
+        memcpy(&pair, <const char *>text, 2)
+        self.needles[self.needle_count] = Needle(text, len(text), self.first_needles[pair], word, variants)
+        self.needle_count += 1
+        self.first_needles[pair] = self.needle_count
+        return 0
+
+    def look_for(self, Quotas quotas not None, dict floors not None, uint64_t first_id, uint64_t last_id, bint of_files):
+        self.quotas, self.floors = quotas, floors
+        self.first_id, self.last_id, self.of_files = first_id, last_id, of_files
+
+    def read(self, bytes record not None, uint64_t entry, uint64_t id, uint64_t time_ms):
+        if sizes_fault(<const Record *>PyBytes_AS_STRING(record), len(record)) != FINE:
+            raise ValueError("not a record")
+        self.count_words(<const Record *>PyBytes_AS_STRING(record))
+        cdef Passage passage = self.finish(<const Record *>PyBytes_AS_STRING(record))
+        passage.entry, passage.id, passage.time_ms = entry, id, time_ms
+        return passage
+
+    cdef int examine(self, const Record *record, list hits) except -1:
+        cdef bint is_post = record.kind == KIND_POST_ and self.first_id <= record.index <= self.last_id
+        if not (record.kind == KIND_FILE_TEXT_ if self.of_files else is_post or record.kind == KIND_EDIT_):
+            return 0
+        floor = self.floors.get((<const char *>record + HEADER_BYTES)[:record.key_size])
+        if floor is not None and record.index >= <uint64_t>floor:
+            self.count_words(record)
+            if self.quotas.wants(self.passage.words):
+                passage = self.finish(record)
+                if passage.counts and not passage.is_excluded:
+                    hits.append(passage)
+        return 0
+
+    cdef Passage finish(self, const Record *record):
+        """Complete the passage whose words were just counted, and hand it over."""
+        cdef Passage passage = self.passage
+        self.passage = None
+        passage.key = (<const char *>record + HEADER_BYTES)[:record.key_size]
+        passage.entry, passage.time_ms = record.index, record.time_ms
+        passage.id = record.index if record.kind == KIND_POST_ else 0
+        passage.author = self.author()
+        passage.is_file = record.kind == KIND_FILE_TEXT_
+        passage.counts = passage.is_file or self.satisfies(self.clauses)
+        passage.is_excluded = not self.satisfies(self.exclusions)
+        return passage
+
+    cdef uint64_t author(self) noexcept:
+        cdef const char *end = self.terms.data + self.terms.size
+        cdef const char *start = <const char *>memmem(self.terms.data, self.terms.size, b" :u", 3)
+        return 0 if start == NULL else hash_of(start, <const char *>memchr(start + 1, c' ', end - start - 1) - start)
+
+    cdef int count_words(self, const Record *record) except -1:
+        if not read_terms(&self.terms, record, True):
+            raise MemoryError
+        if self.passage is None or self.passage.words:
+            self.passage = Passage.__new__(Passage)
+        cdef const char *terms = self.terms.data
+        cdef const uint32_t *first_needles = self.first_needles
+        cdef size_t at
+        cdef uint32_t place = 0
+        cdef uint16_t pair
+        cdef bint is_space
+        self.passage.thread = 0
+        memset(self.judged, 0, len(self.words) * sizeof(Py_ssize_t))
+        for at in range(self.terms.size - 1):
+            memcpy(&pair, terms + at, 2)
+            is_space = terms[at] == c' '
+            place += is_space & (terms[at + 1] != c':')
+            if pair == c' ' | c':' << 8 and terms[at + 2] == c't' and c'0' <= terms[at + 3] <= c'9':
+                self.passage.thread = strtoull(terms + at + 3, NULL, 10)
+            if first_needles[pair]:
+                self.try_needles(first_needles[pair], at, place)
+        self.passage.length = place
+        return 0
+
+    cdef int try_needles(self, uint32_t number, size_t at, uint32_t place) except -1:
+        cdef const Needle *needle
+        cdef const char *text = self.terms.data + at
+        cdef size_t left = self.terms.size - at
+        while number:
+            needle = &self.needles[number - 1]
+            number = needle.following
+            if needle.size > left or text[needle.size - 1] != needle.text[needle.size - 1]:
+                continue
+            if memcmp(text, needle.text, needle.size):
+                continue
+            if needle.variants < 0:
+                # A pattern without a last space is the beginning of a word.
+                self.note(needle.word, place, text[needle.size - 1] == c' ' or text[needle.size] == c' ')
+            elif not self.is_noted(needle.word, place) and self.is_variant(needle, at):
+                self.note(needle.word, place, False)
+        return 0
+
+    cdef bint is_variant(self, const Needle *needle, size_t at) except -1:
+        """Whether the word that has a needle at this offset is accepted."""
+        cdef const char *start = self.terms.data + at + 1
+        cdef const char *end = <const char *>memchr(start, c' ', self.terms.size - at - 1)
+        accepts, max_bytes = <tuple>self.judges[needle.variants]
+        cdef Py_ssize_t most = max_bytes
+        while start[-1] != c' ' and end - start <= most:
+            start -= 1
+        if start[0] == c':' or end - start > most or self.judged[needle.word] >= <Py_ssize_t>JUDGED_MAX:
+            return False
+        self.judged[needle.word] += 1
+        return accepts(start[:end - start])
+
+    cdef inline bint is_noted(self, uint32_t word, uint32_t place) noexcept:
+        return self.passage.words >> word & 1 and self.last_places[word] == place
+
+    cdef inline bint is_near(self, uint32_t word, uint32_t place) noexcept:
+        return word < WORDS_MAX and self.passage.words >> word & 1 and 0 < place - self.last_places[word] <= NEAR_WORDS
+
+    cdef void note(self, uint32_t word, uint32_t place, bint is_as_typed) noexcept:
+        cdef Passage passage = self.passage
+        if not self.is_noted(word, place) and passage.occurrences[word] < 255:
+            passage.occurrences[word] += 1
+        passage.as_typed |= <uint64_t>is_as_typed << word
+        passage.opening |= <uint64_t>(place <= OPENING_WORDS) << word
+        passage.near |= <uint64_t>self.is_near(word - 1, place) << word
+        passage.near |= <uint64_t>self.is_near(word + 1, place) << word << 1
+        passage.words |= 1ULL << word
+        self.last_places[word] = place

@@ -1,0 +1,77 @@
+"""Divides a query into the words that a ranking weighs, and the conditions that stay strict."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import pairwise
+
+from raftchat.search._passages import WORDS_MAX
+from raftchat.search.query import Clause, Query
+
+PLAIN_WORDS_MAX = 32
+"""Each word is looked up in each run of the index. Of a longer question, the shortest words are left out."""
+_PIECE_MIN = 3
+"""The letters that a part of a word such as `visa/permit` needs to count by itself."""
+
+
+@dataclass(frozen=True, slots=True)
+class RankedWords:
+    """A set of words is a number, with a bit for each place in `words`."""
+
+    words: list[Clause]
+    """The plain ones in the order of typing, then the quoted ones, then the parts of long ones."""
+    required: int
+    """The quoted ones, which a conversation must have."""
+    typed: dict[str, int]
+    """The words that each plain word of the query stands for."""
+    filters: list[Clause]
+    """What a message must satisfy to count."""
+    exclusions: list[Clause]
+    """What each message of a conversation must satisfy."""
+
+    @classmethod
+    def of(cls, query: Query) -> RankedWords:
+        strict = query.strict_clauses
+        quoted = [each for each in strict if each.is_text and not each.negated][: WORDS_MAX - PLAIN_WORDS_MAX]
+        exclusions = [each for each in strict if each.is_text and each.negated]
+        # "The" and "the," are one word.
+        plain = _longest({each.patterns: each for clauses in query.words.values() for each in clauses}, PLAIN_WORDS_MAX)
+        pieces = {
+            each.patterns: each for word in plain.values() for each in _pieces(word) if each.patterns not in plain
+        }
+        bits = {patterns: 1 << place for place, patterns in enumerate(plain)}
+        return cls(
+            [*plain.values(), *quoted, *_longest(pieces, PLAIN_WORDS_MAX - len(plain)).values()],
+            (1 << len(quoted)) - 1 << len(plain),
+            {word: sum({bits.get(each.patterns, 0) for each in clauses}) for word, clauses in query.words.items()},
+            [each for each in strict if each not in quoted and each not in exclusions],
+            exclusions,
+        )
+
+    @property
+    def whole(self) -> int:
+        """The words that a message needs to be found by a strict search."""
+        return self.required | (1 << max(self.typed.values(), default=0).bit_length()) - 1
+
+    def lacking(self, words: int) -> list[str]:
+        """Return the plain words, as they were typed, that are not among these."""
+        return [typed for typed, needed in self.typed.items() if needed & ~words]
+
+
+type _ByPatterns = dict[tuple[bytes, ...], Clause]
+
+
+def _longest(words: _ByPatterns, count: int) -> _ByPatterns:
+    kept = set(sorted(words, key=lambda patterns: -len(patterns[0]))[:count])
+    return {patterns: word for patterns, word in words.items() if patterns in kept}
+
+
+def _pieces(word: Clause) -> Iterator[Clause]:
+    """Yield the parts of what was typed without spaces. In Chinese, that is a whole question, with a term a letter."""
+    terms = word.patterns[0].decode().split()
+    if len(terms) > 1:
+        yield from (Clause((f" {term} ".encode(),)) for term in terms if len(term) >= _PIECE_MIN and term.isalpha())
+    for pair in pairwise(terms) if len(terms) > 2 else ():
+        if not any(term.isascii() or len(term) >= _PIECE_MIN for term in pair):
+            yield Clause((f" {pair[0]} {pair[1]} ".encode(),))
