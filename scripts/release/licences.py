@@ -20,6 +20,7 @@ _COMPILED_IN = {
     "deflate": "libdeflate",
     "httptools": "llhttp",
     "lxml": "libxml2, libxslt, libiconv and zlib",
+    "pypdfium2": "PDFium, with the libraries that BUILD_LICENSES names",
     "python": "HACL*, mimalloc, and what docs.python.org/3/license.html lists",
     "uvloop": "libuv",
 }
@@ -33,10 +34,15 @@ class Library(NamedTuple):
     """Those that have the licence's text."""
 
 
+def _is_licence(path: Path) -> bool:
+    """Whether a file of a `.dist-info` folder is a licence's text. Those in `licenses/` may have any name."""
+    return path.parts[0] == "licenses" or path.name.upper().startswith(("LICEN", "COPYING", "NOTICE"))
+
+
 def _of_python(packages: Path) -> Iterator[Library]:
     for folder in packages.glob("*.dist-info"):
         about = PathDistribution(folder).metadata
-        texts = [file for file in files_in(folder) if file.name.upper().startswith(("LICEN", "COPYING", "NOTICE"))]
+        texts = [file for file in files_in(folder) if _is_licence(file.relative_to(folder))]
         classified = [each.rpartition(":: ")[2] for each in about.get_all("Classifier", ()) if "License ::" in each]
         # `License` may be a whole text.
         named = [each for each in about.get_all("License", ()) if 0 < len(each) < 60]

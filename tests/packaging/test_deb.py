@@ -56,7 +56,9 @@ def test_dependencies_suffice_on_a_minimal_debian_and_a_purge_leaves_nothing(tmp
     said = shell("umask 077; apt-get update; apt-get install -y --no-install-recommends /package.deb")
     assert "raft-chat service install" in said
     assert __version__ in run(*inside(root, user="65534:65534"), "raft-chat", "version")
-    shell("raft-chat --help; /usr/lib/raft-chat/python -c 'import acme.client, lxml.etree, uvloop, webauthn'")
+    shell(
+        "raft-chat --help; /usr/lib/raft-chat/python -c 'import acme.client, lxml.etree, pypdfium2, uvloop, webauthn'"
+    )
     assert not shell("command -v gcc pip pip3 python3 || true; dpkg --verify raft-chat")
     assert "warning" not in shell("dpkg --purge raft-chat")
     assert not shell("find /etc /usr /lib/ -name '*raft-chat*'")
