@@ -27,6 +27,7 @@ from bench.team.page import Connection, Page
 from bench.team.team import ADMINISTRATOR, PASSWORD, Team, each, name_of
 from raftchat.config import MIB, Config
 from tests.support import released
+from tests.support.documents import pdf
 from tests.support.nodes.cluster import Cluster, Node, change_version, raft_chat
 from tests.support.nodes.memory_cap import MemoryCap, memory_cap
 from tests.support.plain import NO_TLS
@@ -153,6 +154,14 @@ class Day:
                     received.update(part)
         assert received.digest() == sent.digest()
 
+    async def share_endless_document(self, page: Page) -> None:
+        """Post a PDF that takes all the memory that its reader may have, and wait until its first page is found."""
+        data = await asyncio.to_thread(pdf, "quarterly", b" " * 2 * Config().file_read_memory_max_bytes)
+        async with self.browser(Authorization=f"Bearer {page.http.token}") as browser:
+            (await browser.post("/rooms/room-0", files={"file": ("report.pdf", data)})).raise_for_status()
+            while not (await browser.get("/search?q=quarterly has:file")).raise_for_status().json():  # noqa: ASYNC110
+                await asyncio.sleep(0.5)
+
     async def work(self, page: Page) -> None:
         """Play one person's half of the day."""
         await self.arrive(page)
@@ -205,7 +214,8 @@ class Day:
             # The gauge is 0 until the indexer has made its first step.
             await asyncio.to_thread(wait_for, "the rebuild of the index", self.is_indexing)
             await asyncio.gather(self.half(raft_chat()), each(LANGUAGES, self.load_page))
-        async with self.phase("the evening"):
+        async with self.phase("the evening, with a PDF that exhausts its reader"):
+            await self.share_endless_document(self.team.pages[0])
             await self.check_nothing_is_lost()
 
 
