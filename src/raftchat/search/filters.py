@@ -5,8 +5,9 @@ Does not know who may read which room.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from itertools import product, repeat
 from typing import NamedTuple
 
 from raftchat.chat.conversation.commands import is_emoji
@@ -16,6 +17,22 @@ from raftchat.chat.team.emoji import name_in
 
 _WITHOUT_SELECTOR = {0xFE0F: None}
 _WITHOUT_TONE = _WITHOUT_SELECTOR | dict.fromkeys(range(0x1F3FB, 0x1F400))
+
+type Messages = Iterator[tuple[int, bytes]]
+"""IDs with the keys of their rooms."""
+
+
+class Scope(NamedTuple):
+    """Where a condition's `lists` look, and their order. They have at least the messages for which it holds."""
+
+    state: ChatState
+    is_wanted: Callable[[bytes], bool]
+    """Takes a room's key."""
+    ids: range
+    newest_first: bool
+
+    def by_room(self, keys: Iterable[bytes], ids_in: Callable[[bytes], Iterable[int]]) -> Iterator[Messages]:
+        return (zip(ids_in(key), repeat(key)) for key in list(keys) if self.is_wanted(key))
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,11 +44,22 @@ class Assigned:
     def holds(self, state: ChatState, key: bytes, id: int) -> bool:
         return (task := state.tasks.rows.get(key, id)) is not None and task.assignee in self.accounts
 
+    def lists(self, scope: Scope) -> Iterator[Messages]:
+        for account, is_done in product(self.accounts, (False, True)):
+            rows = scope.state.tasks.rows.assigned_to(account, scope.ids, is_done=is_done, reverse=scope.newest_first)
+            yield ((id, key) for id, key in rows if scope.is_wanted(key))
+
 
 @dataclass(frozen=True, slots=True)
 class Pinned:
     def holds(self, state: ChatState, key: bytes, id: int) -> bool:
         return state.conversation.is_pinned(key, id)
+
+    def lists(self, scope: Scope) -> Iterator[Messages]:
+        conversation, step = scope.state.conversation, -1 if scope.newest_first else 1
+        return scope.by_room(
+            conversation.rooms, lambda key: filter(scope.ids.__contains__, conversation.pins(key)[::step])
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +68,12 @@ class IsTask:
 
     def holds(self, state: ChatState, key: bytes, id: int) -> bool:
         return (task := state.tasks.rows.get(key, id)) is not None and task.is_done == self.is_done
+
+    def lists(self, scope: Scope) -> Iterator[Messages]:
+        tasks = scope.state.tasks
+        return scope.by_room(
+            tasks.rooms, lambda key: tasks.rows.within(key, scope.ids, is_done=self.is_done, reverse=scope.newest_first)
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,14 +86,28 @@ class HasReaction:
         # A deleted account's reactions are hidden before their rows go.
         return any(map(state.accounts.by_id.__contains__, state.conversation.reactors(key, id, self.emoji)))
 
+    def lists(self, scope: Scope) -> Iterator[Messages]:
+        conversation = scope.state.conversation
+        return scope.by_room(
+            conversation.rooms,
+            lambda key: conversation.maybe_with_reaction(key, self.emoji, scope.ids, reverse=scope.newest_first),
+        )
+
 
 @dataclass(frozen=True, slots=True)
 class HasReplies:
     def holds(self, state: ChatState, key: bytes, id: int) -> bool:
         return bool(state.conversation.replies(key, id))
 
+    def lists(self, scope: Scope) -> Iterator[Messages]:
+        conversation = scope.state.conversation
+        return scope.by_room(
+            conversation.rooms, lambda key: conversation.maybe_with_replies(key, scope.ids, reverse=scope.newest_first)
+        )
+
 
 type Condition = Assigned | Pinned | IsTask | HasReaction | HasReplies
+_RAREST_FIRST = Assigned, Pinned, IsTask, HasReaction, HasReplies
 
 
 class Filter(NamedTuple):
@@ -77,6 +125,12 @@ def passes(state: ChatState, filters: Iterable[Filter], key: bytes, id: int, roo
         if condition.holds(state, key, id if is_own else root) == negated:
             return False
     return True
+
+
+def rarest(filters: Iterable[Filter]) -> Condition | None:
+    """Return the required condition that probably lists the fewest messages, or None if all are negated."""
+    required = (condition for condition, negated in filters if not negated)
+    return min(required, key=lambda condition: _RAREST_FIRST.index(type(condition)), default=None)
 
 
 def reaction_named(state: ChatState, typed: str) -> HasReaction | None:

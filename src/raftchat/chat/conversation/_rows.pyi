@@ -43,6 +43,12 @@ class Rows:
     def stamp(self, room: int, message: int) -> int:
         """The highest of the message's rows; 0 without any."""
 
+    def tagged(self, room: int, tags: frozenset[int], start: int, stop: int, reverse: bool, budget: int) -> list[int]:
+        """The messages from `start` to below `stop` that have a row with one of the tags. Empty only if there is none.
+
+        After about `budget` rows it ends with the message that it has reached, whatever its tags.
+        """
+
     def messages(self, room: int) -> Iterator[int]:
         """Those that have rows. The table must not change meanwhile."""
 

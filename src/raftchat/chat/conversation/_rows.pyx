@@ -256,6 +256,27 @@ cdef class Rows:
                 found.append((stamp, message, room))
         return found
 
+    def tagged(self, room, frozenset tags not None, start, stop, bint reverse, Py_ssize_t budget):
+        cdef Reader reader = self.reader()
+        cdef Packed low, high
+        cdef uint64_t lowest = min(tags), highest = max(tags), last = 0, taken = 0
+        cdef list found = []
+        self.rows.pack(&low, (room,), (start,), False)
+        self.rows.pack(&high, (room,), (stop,), False)
+        if reverse:
+            reader.cursor.seek_back(low.data, low.size, high.data, high.size)
+        else:
+            reader.cursor.seek(low.data, low.size, high.data, high.size)
+        while reader.cursor.previous() if reverse else reader.cursor.next():
+            reader.take(True)
+            if budget <= 0 and reader.row.message != last:
+                return found if taken == last else [*found, last]
+            last, budget = reader.row.message, budget - 1
+            if taken != last and lowest <= reader.row.tag <= highest and reader.row.tag in tags:
+                taken = last
+                found.append(last)
+        return found
+
     # Long walks
 
     def messages(self, room):

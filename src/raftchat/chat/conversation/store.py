@@ -7,7 +7,7 @@ resumes finds the messages that changed. The limits are not settings: nodes with
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -51,6 +51,7 @@ PINS_MAX = 1_000
 """Per room."""
 EMOJI_MAX = 20_000
 """Different ones in use. Unicode recommends about 4,000."""
+_FIRST_BATCH_ROWS, _BATCH_ROWS_MAX = 64, 16_384
 _INDEX_LIMIT = 1 << 47
 """A number above the ID of every message, as long as the log has fewer than 2⁴⁷ entries."""
 
@@ -148,6 +149,24 @@ class Conversation(TablePart):
     def replies(self, key: bytes, root: int) -> Sequence[int]:
         """IDs, ascending."""
         return self.rows.others(self._room_of(key, root), root, REPLY)
+
+    def maybe_with_replies(self, key: bytes, ids: range, *, reverse: bool) -> Iterator[int]:
+        """Yield a room's messages among `ids` that have replies, and now and then another, so that no step is long."""
+        return self._tagged(key, lambda: [REPLY], ids, reverse)
+
+    def maybe_with_reaction(self, key: bytes, emoji: Iterable[str], ids: range, *, reverse: bool) -> Iterator[int]:
+        """Yield a room's messages among `ids` that have one of these reactions, and now and then another."""
+        return self._tagged(key, lambda: filter(None, map(self._tags.get, emoji)), ids, reverse)
+
+    def _tagged(self, key: bytes, tags: Callable[[], Iterable[int]], ids: range, reverse: bool) -> Iterator[int]:
+        """The state may change between two batches, and with it the numbers of rooms and emoji."""
+        start, stop, budget = max(1, ids.start, self._dead.below(key)), ids.stop, _FIRST_BATCH_ROWS
+        while start < stop and (wanted := frozenset(tags())):
+            if not (found := self.rows.tagged(self.rooms.get(key, 0), wanted, start, stop, reverse, budget)):
+                return
+            yield from found
+            start, stop = (start, found[-1]) if reverse else (found[-1] + 1, stop)
+            budget = min(4 * budget, _BATCH_ROWS_MAX)
 
     def replies_among(self, key: bytes, roots: frozenset[int], first_id: int, last_id: int) -> dict[int, list[int]]:
         """Search a range of IDs for the replies of first messages that retention has removed with their rows."""

@@ -76,12 +76,22 @@ class TaskRows:
 
     def in_room(self, key: bytes, before: int, *, is_done: bool) -> Iterator[int]:
         """The IDs below `before` of a room's open or done tasks, newest first."""
-        rows = self._in_room.scan(key, is_done, start=(self._dead.below(key),), stop=(before,), reverse=True)
-        return (id for (id,) in rows)
+        return self.within(key, range(before), is_done=is_done, reverse=True)
 
     def of_account(self, account: int, role: Role, before: int, *, is_done: bool) -> Iterator[tuple[int, bytes]]:
         """ID and room key of the tasks below `before` in one of an account's lists, newest first."""
         rows = self._of_account.scan(account, role, is_done, stop=(before,), reverse=True)
+        return ((id, key) for id, key in rows if not self._dead.has(key, id))
+
+    def within(self, key: bytes, ids: range, *, is_done: bool, reverse: bool) -> Iterator[int]:
+        """The IDs among `ids` of a room's open or done tasks."""
+        start = max(ids.start, self._dead.below(key))
+        return (id for (id,) in self._in_room.scan(key, is_done, start=(start,), stop=(ids.stop,), reverse=reverse))
+
+    def assigned_to(self, account: int, ids: range, *, is_done: bool, reverse: bool) -> Iterator[tuple[int, bytes]]:
+        """ID and room key of an assignee's open or done tasks among `ids`."""
+        prefix = account, Role.ASSIGNEE, is_done
+        rows = self._of_account.scan(*prefix, start=(ids.start,), stop=(ids.stop,), reverse=reverse)
         return ((id, key) for id, key in rows if not self._dead.has(key, id))
 
     def assignees_in(self, key: bytes) -> Iterator[int]:

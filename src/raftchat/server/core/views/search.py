@@ -17,8 +17,8 @@ from raftchat.chat.time_zones import zone_named
 from raftchat.search import query as language
 from raftchat.search.file_passages import in_files
 from raftchat.search.find import Found, Search
+from raftchat.search.listed import search_class
 from raftchat.search.notes import NoteSearch
-from raftchat.search.oldest_first import OldestFirst
 from raftchat.server.core.http.problems import as_problem
 from raftchat.server.core.http.query import INDEX_MAX
 from raftchat.server.core.services.read_queue import Requester
@@ -62,7 +62,7 @@ async def search_page(
     with reading():
         # One more tells whether there is another page.
         below = INDEX_MAX if before is None else before
-        kind = OldestFirst if oldest_first else Search
+        kind = search_class(wanted, oldest_first=oldest_first)
         search = kind(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1, in_files=True)
         notes = None
         if with_notes and replica.state.notes:
