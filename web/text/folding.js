@@ -11,6 +11,7 @@ const JOIN = "\b"; // takes back the space before it
 const UNDECOMPOSED = {
   ø: "o", ł: "l", đ: "d", ħ: "h", æ: "ae", œ: "oe", ς: "σ",
   "\u02bb": " ", "\u02bc": " ", "\u06a9": "\u0643", "\u06cc": "\u064a", "\u0649": "\u064a",
+  "\u06c1": "\u0647", "\u06d5": "\u0647", "\u0901": "\u0902",
 };
 
 /** Returns the value of a digit of any script. Unicode keeps each script's digits in a row. @param {number} code @returns {number} */

@@ -4,6 +4,7 @@
 |---|---|
 | `folding.py`, `_terms.pyx` | turn a record into its terms |
 | `spelling.py` | knows words as programmers write them |
+| `orthography.py` | knows a word without its signs, and its spellings in Hindi and Persian |
 | `variants.py`, `stems.py` | know the other forms of a word, compounds with it, and typos |
 | `names.py` | finds people by a part of their names |
 | `query.py` | turns what a person typed into conditions on terms |
@@ -11,6 +12,7 @@
 | `_runs.pyx`, `index_file.py` | write and read a segment's term index (docs/dev/log-format.md) |
 | `indexer.py` | keeps the indexes of a log up to date |
 | `_match.pyx`, `find.py` | search a log, newest first |
+| `listed.py` | searches among the messages that a filter lists, without the log's index |
 | `in_files.py`, `file_passages.py` | find messages by the text inside their files, and quote that |
 | `ranked_words.py`, `_passages.pyx`, `passage_search.py` | collect the texts that have any word of a query |
 | `_scores.pyx`, `conversations.py`, `ranking.py` | order conversations by relevance |

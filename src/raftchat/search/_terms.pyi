@@ -3,6 +3,12 @@
 def words_of(text: str) -> bytes:
     """The folded words of a text. One space if it has none."""
 
+def joined_words(text: str) -> list[tuple[bytes, int, int]]:
+    """The words and numbers that a text also has without their signs, such as ` wifi ` and ` 1250 50 `.
+
+    With each come its start and end in the text, in code points. They may overlap.
+    """
+
 def character_ends(text: str) -> list[int]:
     """For each character, where the letters up to and including it end in `words_of(text)`."""
 

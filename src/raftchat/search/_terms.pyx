@@ -2,7 +2,7 @@
 
 ` :rgeneral :uzoe hello world : ` is a post of Zoe in `general`. A word, a phrase and a prefix are all substrings of it.
 Terms that are no words begin with a colon (docs/dev/log-format.md). A lone colon ends a text, so no phrase spans two.
-After a text's words come its other spellings (`spelling.py`).
+After a text's words come its other spellings: those of programmers (`spelling.py`), and words without their signs.
 
 Python twin: `search/folding.py`.
 """
@@ -217,7 +217,7 @@ cdef bint has_link(Text text) noexcept nogil:
     return False
 
 
-# Words as programmers write them
+# Single bytes
 
 cdef inline char byte_at(Text text, size_t at) noexcept nogil:
     """A line feed outside the text, on either side."""
@@ -239,6 +239,233 @@ cdef inline bint is_alphanumeric(char byte) noexcept nogil:
 cdef inline bint is_space(char byte) noexcept nogil:
     return <uint8_t>byte <= 32
 
+
+# Words and numbers that others write without their signs: Wi-Fi, O'Neil, U.S., 1,250
+
+cdef enum:
+    NO_JOINT, HYPHEN, APOSTROPHE, DOT, COMMA, GAP
+
+cdef enum:
+    PIECES_MAX = 5
+    HYPHENATED_MAX = 4                  # pieces; more are an address or an ID
+    JOINED_MAX = 24                     # characters
+    PHONE_DIGITS_MIN = 7                # "10-20" is a range, and not 1020
+
+# The letters and digits between two signs.
+cdef struct Piece:
+    size_t start, end
+    size_t characters
+    size_t digits                       # with which it begins
+    char first, last                    # bytes of its folded text
+    int joint                           # the sign after it
+    size_t following                    # where that sign ends
+
+# A part of a text that is also read without the signs before `joined_end`. A number's decimals lie after that.
+cdef struct Span:
+    size_t start, joined_end, end
+
+cdef struct Joined:
+    Span spans[PIECES_MAX]
+    int count
+    size_t end                          # The signs before this need no further look.
+
+
+cdef inline int joint_of(uint32_t character) noexcept nogil:
+    if character in (c'-', 0x2010, 0x2011):
+        return HYPHEN
+    if character in (c"'", 0x2BB, 0x2BC, 0x2019):
+        return APOSTROPHE
+    if character in (c'.', 0x66B):
+        return DOT
+    if character in (c',', 0x60C, 0x66C):
+        return COMMA
+    return GAP if character in (c' ', c'_', 0xA0, 0x2009, 0x202F) else NO_JOINT
+
+
+cdef Piece piece_at(Text text, size_t at) noexcept nogil:
+    cdef Piece piece = Piece(at, at, 0, 0, 0, 0, NO_JOINT, at)
+    cdef const Folded *folded
+    while piece.following < text.size:
+        folded = next_folded(text, &piece.following)
+        if folded.kind != LETTERS:
+            piece.joint = joint_of(folded - FOLDED)
+            break
+        piece.end = piece.following
+        if folded.size:
+            piece.last = folded.text[folded.size - 1]
+            piece.first = piece.first if piece.characters else folded.text[0]
+            piece.digits += piece.digits == piece.characters and is_digit(piece.last)
+            piece.characters += 1
+    return piece
+
+
+cdef size_t start_of_piece(Text text, size_t end) noexcept nogil:
+    cdef size_t start, at
+    while end:
+        start = end - 1
+        while start and text.data[start] & 0xC0 == 0x80 and end - start < 4:
+            start -= 1
+        at = start
+        if next_folded(text, &at).kind != LETTERS or at != end:
+            break
+        end = start
+    return end
+
+
+cdef inline void add_span(Joined *joined, size_t start, size_t joined_end, size_t end) noexcept nogil:
+    joined.spans[joined.count] = Span(start, joined_end, end)
+    joined.count += 1
+
+
+cdef void join_number(Joined *joined, Text text, Piece first) noexcept nogil:
+    """Groups of three digits. In India, groups of two come before the last: 1,25,000."""
+    cdef Piece last = first, piece
+    cdef size_t digits = first.digits, threes = 0
+    cdef bint is_number = first.digits <= 3 and first.first != c'0' and not (
+        is_digit(byte_at(text, first.start - 2)) and byte_at(text, first.start - 1) in b".,:'"
+    )
+    while last.joint == first.joint and last.digits == last.characters:
+        piece = piece_at(text, last.following)
+        # Only a space may also stand between two numbers.
+        if not piece.digits or (first.joint == GAP and not (is_number and piece.digits == 3)):
+            break
+        threes += piece.digits == 3
+        is_number &= piece.digits == 3 or (piece.digits == 2 and first.joint == COMMA and not threes)
+        digits += piece.characters
+        last = piece
+    joined.end = last.end
+    if is_number and threes and digits <= JOINED_MAX:
+        if last.joint == DOT or last.joint == COMMA:
+            piece = piece_at(text, last.following)
+            joined.end = piece.end if piece.digits else last.end
+        add_span(joined, first.start, last.end, joined.end)
+
+
+cdef void join_hyphenated(Joined *joined, const Piece *pieces, int count) noexcept nogil:
+    """A longer chain also has each short piece with the next: "E-Mail-Adresse" has "email"."""
+    cdef size_t digits = 0, characters = 0
+    cdef bint do_digits_meet = False
+    cdef int at
+    for at in range(count):
+        digits += pieces[at].digits
+        characters += pieces[at].characters
+        do_digits_meet |= at > 0 and is_digit(pieces[at - 1].last) and pieces[at].digits > 0
+    if not do_digits_meet or PHONE_DIGITS_MIN <= digits == characters:
+        if characters <= JOINED_MAX:
+            add_span(joined, pieces[0].start, pieces[count - 1].end, pieces[count - 1].end)
+    for at in range(count - 1 if count > 2 else 0):
+        if pieces[at].characters <= 2 and not is_digit(pieces[at].last) and pieces[at + 1].characters < JOINED_MAX:
+            add_span(joined, pieces[at].start, pieces[at + 1].end, pieces[at + 1].end)
+
+
+cdef inline bint piece_is(Text text, const Piece *piece, const char *word) noexcept nogil:
+    cdef size_t size = strlen(word)
+    return piece.end - piece.start == size and strncasecmp(text.data + piece.start, word, size) == 0
+
+
+cdef inline bint is_capital(char byte) noexcept nogil:
+    return c'A' <= byte <= c'Z'
+
+
+cdef bint is_contraction(Text text, const Piece *head, const Piece *tail) noexcept nogil:
+    """Whether these are two words, which would make a third: "she'll" is no shell, and "d'une" no dune."""
+    if tail.characters == 1 and tail.first in b"dms":
+        return tail.first != c's' or head.characters < 4
+    if piece_is(text, tail, b"ll") or piece_is(text, tail, b"re") or piece_is(text, tail, b"ve"):
+        return True
+    if (head.characters == 1 and head.first in b"cdjlmnst") or piece_is(text, head, b"qu"):
+        return not is_capital(text.data[tail.start])
+    return False
+
+
+cdef bint is_abbreviation(Text text, const Piece *pieces, int count) noexcept nogil:
+    """Whether dots join these pieces: "e.g." and "Ph.D.", but not "t.co". Node.js counts too."""
+    cdef int at
+    if count == 2 and piece_is(text, &pieces[1], b"js"):
+        return True
+    for at in range(count):
+        if pieces[at].characters > 2 or is_digit(pieces[at].first) or is_digit(pieces[at].last):
+            return False
+        if pieces[at].characters == 2 and c'a' <= text.data[pieces[at].start] <= c'z':
+            return False
+    return True
+
+
+cdef inline bint may_join(Text text, size_t at) noexcept nogil:
+    """Rules out most signs by the bytes around them, such as the dots of an address."""
+    cdef char sign = text.data[at], before = byte_at(text, at - 1)
+    if sign == c' ' or sign == c'_':
+        return is_digit(before)
+    if sign & 0x80 or before & 0x80 or is_digit(before):
+        return True
+    if sign == c'.' and is_letter(byte_at(text, at - 2)) and is_letter(byte_at(text, at - 3)):
+        return byte_at(text, at + 1) | 0x20 == c'j' and byte_at(text, at + 2) | 0x20 == c's'
+    return is_letter(before) and sign != c','
+
+
+cdef void find_joined(Joined *joined, Text text, size_t sign) noexcept nogil:
+    """Replace `joined` by the spans of the word or number whose first sign this may be."""
+    cdef Piece pieces[PIECES_MAX + 1]
+    cdef size_t characters
+    cdef int count = 1, joint
+    joined.count = 0
+    pieces[0] = piece_at(text, start_of_piece(text, sign))
+    joint, characters = pieces[0].joint, pieces[0].characters
+    joined.end = pieces[0].end
+    if not characters or joint == NO_JOINT:
+        return
+    if joint != HYPHEN and pieces[0].digits == characters:
+        join_number(joined, text, pieces[0])
+        return
+    if joint == COMMA or joint == GAP:
+        return
+    cdef Piece piece = pieces[0]
+    while piece.joint == joint:
+        piece = piece_at(text, piece.following)
+        if not piece.characters:
+            break
+        pieces[min(count, <int>PIECES_MAX)], joined.end = piece, piece.end
+        characters += piece.characters
+        count += 1
+    if count == 1 or count > (HYPHENATED_MAX if joint == HYPHEN else PIECES_MAX):
+        return
+    if joint == HYPHEN:
+        join_hyphenated(joined, pieces, count)
+    elif characters <= JOINED_MAX and (
+        is_abbreviation(text, pieces, count) if joint == DOT else not is_contraction(text, &pieces[0], &pieces[1])
+    ):
+        add_span(joined, pieces[0].start, joined.end, joined.end)
+
+
+cdef void put_span(Terms *terms, Text text, Span span) noexcept nogil:
+    cdef char *start = terms.data + terms.size
+    cdef char *end = start
+    cdef const Folded *folded
+    cdef size_t at = span.start
+    while at < span.end:
+        folded = next_folded(text, &at)
+        if folded.kind == LETTERS or at > span.joined_end:
+            end = put_folded(end, folded, start)
+    terms.size = put_folded(end, &FOLDED[32], start) - terms.data
+
+
+cdef inline uint64_t possible_joints(uint64_t eight, uint64_t following) noexcept nogil:
+    """The top bit of each byte that may begin a sign inside a word or number. `following`: one byte further on."""
+    cdef uint64_t ascii = eight & ~TOP_BITS, after = following & ~TOP_BITS
+    cdef uint64_t found = ~eight & (
+        (in_range(ascii, c',', c'.') | in_range(ascii, c"'", c"'")) & (in_range(after, 33, 127) | following)
+        | (in_range(ascii, c' ', c' ') | in_range(ascii, c'_', c'_')) & in_range(after, c'0', c'9') & ~following
+    )
+    if eight & TOP_BITS:
+        # The first bytes of the other joints are C2, CA and E2, and D8 or D9 before 8C or AC.
+        found |= eight & (
+            in_range(ascii & EACH_BYTE * 0x57, 0x42, 0x42)
+            | in_range(ascii, 0x58, 0x59) & in_range(after & EACH_BYTE * 0x1F, 0x0C, 0x0C)
+        )
+    return found
+
+
+# Words as programmers write them
 
 cdef inline int digit_value(char byte) noexcept nogil:
     """Negative unless it is hexadecimal."""
@@ -311,16 +538,31 @@ cdef inline void put_if_signed(Terms *terms, Text text, size_t at) noexcept nogi
         put_signed(terms, text, at, at + 1)
 
 
+cdef inline uint64_t joints_at(Text text, size_t first, uint64_t eight) noexcept nogil:
+    return possible_joints(eight, eight >> 8 | <uint64_t><uint8_t>byte_at(text, first + 8) << 56)
+
+
 cdef void put_spellings(Terms *terms, Text text) noexcept nogil:
     """Python twin: `search/spelling.py`."""
     cdef size_t first, at, version_end = 0, decoded_end = 0
-    cdef uint64_t eight, ascii, signs
+    cdef uint64_t eight, ascii, signs, joints
+    cdef Joined joined
+    cdef int number
+    joined.end = 0
     for first in range(0, text.size, 8):
         eight = bytes_at(text, first)
         ascii = eight & ~TOP_BITS
-        signs = (in_range(ascii, c'#', c'%') | in_range(ascii, c'+', c'+') | in_range(ascii, c'-', c'.')) & ~eight
+        if not (in_range(ascii, c'#', c'9') | eight & TOP_BITS):
+            continue                    # Most of a text. A space is a joint only between digits.
+        joints = joints_at(text, first, eight)
+        signs = (in_range(ascii, c'#', c'%') | in_range(ascii, c'+', c'+')) & ~eight | joints
         while signs:
             at = first + trailing_zeros(signs) // 8
+            if joints & signs & -signs and at >= joined.end and may_join(text, at):
+                find_joined(&joined, text, at)
+                for number in range(joined.count):
+                    put_span(terms, text, joined.spans[number])
+                    put(terms, b": ")
             signs &= signs - 1
             if text.data[at] == c'%':
                 if at >= decoded_end and encoded_byte(text, at) >= 0:
@@ -362,15 +604,18 @@ cdef size_t encode(char *to, uint32_t character) noexcept nogil:
 
 
 cdef Text unescape(Text text, char *to) noexcept nogil:
-    cdef size_t at = 0, size = 0
+    cdef size_t at = 0, size = 0, plain
+    cdef const char *escape
     cdef uint32_t character
     if memchr(text.data, c'\\', text.size) == NULL:
         return text
     while at < text.size:
         if text.data[at] != c'\\' or at + 1 == text.size:
-            to[size] = text.data[at]
-            size += 1
-            at += 1
+            escape = <const char *>memchr(text.data + at + 1, c'\\', text.size - at - 1)
+            plain = (text.size if escape == NULL else escape - text.data) - at
+            memcpy(to + size, text.data + at, plain)
+            size += plain
+            at += plain
         elif text.data[at + 1] != c'u' or at + 6 > text.size:
             # The escapes with a letter are all white space.
             to[size] = c'\n' if text.data[at + 1] >= c'a' else text.data[at + 1]
@@ -488,6 +733,33 @@ def words_of(str text not None):
     cdef _Written written = _Written(len(encoded))
     put_words(&written.terms, Text(encoded, len(encoded)))
     return written.result()
+
+
+def joined_words(str text not None):
+    cdef bytes encoded = text.encode()
+    cdef Text source = Text(encoded, len(encoded))
+    cdef _Written written = _Written(source.size)
+    cdef size_t first, at, counted = 0, characters = 0
+    cdef uint64_t joints
+    cdef Joined joined
+    cdef Span span
+    joined.end = 0
+    found = []
+    for first in range(0, source.size, 8):
+        joints = joints_at(source, first, bytes_at(source, first))
+        while joints:
+            at = first + trailing_zeros(joints) // 8
+            joints &= joints - 1
+            if at < joined.end or not may_join(source, at):
+                continue
+            find_joined(&joined, source, at)
+            for span in joined.spans[:joined.count]:
+                characters += len(source.data[counted:span.start].decode("utf-8"))
+                counted, written.terms.size = span.start, 1
+                put_span(&written.terms, source, span)
+                size = len(source.data[span.start:span.end].decode("utf-8"))
+                found.append((written.result(), characters, characters + size))
+    return found
 
 
 def character_ends(str text not None):

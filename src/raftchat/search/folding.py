@@ -2,7 +2,7 @@
 
 Scripts without spaces between words have one term for each character. A word in them is searched as a phrase, which
 needs no dictionary. A change of these rules needs a new `index_file.VERSION`. For speed, `put_ascii` in
-Its twin repeats those for ASCII; a test compares the two.
+its twin repeats those for ASCII; a test compares the two.
 
 Cython twin: `search/_terms.pyx`.
 """
@@ -39,6 +39,8 @@ _UNDECOMPOSED = str.maketrans(
     {"ø": "o", "ł": "l", "đ": "d", "ħ": "h", "\u0131": "i", "æ": "ae", "œ": "oe"}
     | {"\u02bb": "'", "\u02bc": "'"}  # apostrophes that count as letters, in Uzbek and Ukrainian
     | {"\u06a9": "\u0643", "\u06cc": "\u064a", "\u0649": "\u064a"}  # kaf and yeh of Persian and Arabic keyboards
+    | {"\u06c1": "\u0647", "\u06d5": "\u0647"}  # heh of Urdu keyboards, and in Persian's heh with a hamza
+    | {"\u0901": "\u0902"}  # Hindi's candrabindu, for which most writers type the anusvara
 )
 
 

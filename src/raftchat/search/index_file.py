@@ -25,7 +25,7 @@ from raftchat.search.query import Clause
 
 log = logging.getLogger(__name__)
 
-VERSION = 5
+VERSION = 6
 _MAGIC = b"rc-trm\n"
 _UNICODE = bytes(map(int, unicodedata.unidata_version.split("."))).ljust(4, b"\0")
 """Another version of Unicode may fold a character differently."""

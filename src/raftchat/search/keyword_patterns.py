@@ -13,10 +13,13 @@ from raftchat.chat.conversation.emoji_names import with_emoji
 from raftchat.chat.patterns import lazy_pattern
 from raftchat.search._terms import words_of
 from raftchat.search.inflection import forms_of, singulars_of
+from raftchat.search.orthography import joined_spellings, script_spellings
 from raftchat.search.variants import SPELL_UMLAUTS, kana_spellings
 
 _INFLECTED_WORDS_MAX = 4
 _UMLAUTS_MAX = 2
+_JOINED_MIN_BYTES = 4
+"""Of a keyword without its signs: `U.S.` must not ring for "us"."""
 _SIGNED = lazy_pattern(r"\A[-#$.@]|[#+]\Z")
 _QUOTED = lazy_pattern(r'["“”„«»「].*["“”«»」]')
 _EMOJI_CODE = lazy_pattern(r"(?<!\w):[\w+'-]+:(?!\w)")
@@ -128,7 +131,8 @@ def _spellings_of(keyword: str) -> set[bytes]:
     spellings = {words_of(each) for each in kana_spellings(typed)[:2]}
     if words.count(b" ") - 1 > _INFLECTED_WORDS_MAX:
         return spellings
-    spellings.add(words)
+    joined = (each for each in joined_spellings(typed) if len(each.strip()) >= _JOINED_MIN_BYTES)
+    spellings.update([words], joined, script_spellings(typed))
     if words.isascii():
         spelled = typed.lower().translate(SPELL_UMLAUTS)
         if len(spelled) - len(typed) <= _UMLAUTS_MAX:

@@ -18,11 +18,12 @@ from raftchat.chat.errors import ErrorValue, Refused
 from raftchat.chat.patterns import lazy_pattern
 from raftchat.chat.state import ChatState
 from raftchat.search import spelling
-from raftchat.search._terms import character_ends, field_term, words_of
+from raftchat.search._terms import character_ends, field_term, joined_words, words_of
 from raftchat.search.filters import Assigned, Condition, Filter, HasReplies, IsTask, Pinned, reaction_named
 from raftchat.search.folding import fold
 from raftchat.search.names import shown_as
-from raftchat.search.variants import Variants, corrections_of, kana_spellings, similar_to
+from raftchat.search.orthography import joined_spellings, script_spellings, spellings_across
+from raftchat.search.variants import JUDGED_MAX, Variants, corrections_of, kana_spellings, similar_to
 
 QUERY_MAX_CHARACTERS = 1_000
 PARTS_MAX = 32
@@ -31,6 +32,8 @@ MARKS_MAX = 50
 MATCHES = ("exact", "similar", "fuzzy")
 """How a word outside quotation marks may match. Each finds all that the one before it finds."""
 _NAMESAKES_MAX = 100
+_JOINED_MIN = 5
+"""The letters from which a word without its signs has forms, or begins other words: `U.S.*` must not find "user"."""
 _QUOTES = '"“”„'
 _OTHER_QUOTATION = lazy_pattern("«[^«»]*»|»[^«»]*«|「[^「」]*」")
 """Text in guillemets or corner brackets. It is no phrase, but its words get no variants."""
@@ -156,6 +159,7 @@ def parse(
     if sum(bool(not is_ranked or any(part[:4])) for part in parts) > PARTS_MAX:
         raise BadQuery("A search has at most {max} words, phrases and operators.", max=PARTS_MAX)
     parser = _Parser(state, me, zone, people)
+    across = spellings_across(["" if any(part[:4]) else part[4] for part in parts])
     exact = set(" ".join(_OTHER_QUOTATION.findall(text)).split())
     for minus, operator, quoted, star, bare in dict.fromkeys(_with_spaced_names(parts, parser.resolve, me)):
         if operator:
@@ -169,7 +173,8 @@ def parse(
         elif not bare or bare in exact:
             parser.words(quoted + star or bare)
         else:
-            parser.plain_word(bare, "similar" if match == "exact" and _has_open_start(bare) else match)
+            how = "similar" if match == "exact" and _has_open_start(bare) else match
+            parser.plain_word(bare, how, across.get(words_of(bare), ()))
     return parser.finish()
 
 
@@ -226,10 +231,12 @@ class _Parser:
         return self._people is None or account.id in self._people
 
     def words(self, text: str) -> None:
-        self._query.clauses += _clauses_for(text, "exact")
+        self._query.clauses += _clauses_for(text)
 
-    def plain_word(self, typed: str, match: str) -> None:
-        self._query.clauses += [clause._replace(typed=typed) for clause in _clauses_for(typed, match)]
+    def plain_word(self, typed: str, match: str, with_neighbours: Sequence[bytes] = ()) -> None:
+        """`with_neighbours`: the patterns of the words that it may be a part of, with the typed words around it."""
+        others = [*joined_spellings(typed), *script_spellings(typed), *with_neighbours]
+        self._query.clauses += [clause._replace(typed=typed) for clause in _clauses_for(typed, match, others)]
         self._query.typed.append(typed)
 
     def without(self, text: str, unless: bytes) -> None:
@@ -351,19 +358,24 @@ class _Parser:
         return query
 
 
-def _clauses_for(text: str, match: str) -> list[Clause]:
-    """Return what a message needs to have a word or a phrase. Nothing, if that has only punctuation."""
+def _clauses_for(text: str, match: str = "exact", others: Sequence[bytes] = ()) -> list[Clause]:
+    """Return what a message needs to have a word or a phrase, or one of its `others`. Punctuation needs nothing."""
     signed = spelling.signed_words(text)
     clauses = [Clause((spelling.signed_pattern(word),)) for word in signed]
     if words_of(text).strip() and signed != [text.lower()]:
         spellings = (text, text[1:]) if _VERSION.match(text) else (text,)
-        clause = Clause(tuple(map(_pattern, spellings)))
+        others = [each[:-1] if text.endswith(_STARS) and _is_long_word(each) else each for each in others]
+        clause = Clause(tuple(dict.fromkeys([*map(_pattern, spellings), *others])))
         clauses.append(clause if match == "exact" or signed else _widened(clause, text, match))
     return clauses
 
 
 def _pattern(text: str) -> bytes:
     return words_of(text)[:-1] if text.endswith(_STARS) else words_of(text)
+
+
+def _is_long_word(pattern: bytes) -> bool:
+    return len(pattern.strip()) >= _JOINED_MIN and not pattern.strip().isdigit()
 
 
 def _has_open_start(typed: str) -> bool:
@@ -373,8 +385,9 @@ def _has_open_start(typed: str) -> bool:
 
 def _widened(clause: Clause, typed: str, match: str) -> Clause:
     """Return the clause with the variants of its word."""
-    similar = similar_to(typed, open_start=_has_open_start(typed), open_end=typed.endswith(_STARS))
-    corrected = corrections_of(typed) if match == "fuzzy" else None
+    word = next((each.decode().strip() for each in joined_spellings(typed)[:1] if _is_long_word(each)), typed)
+    similar = similar_to(word, open_start=_has_open_start(typed), open_end=typed.endswith(_STARS))
+    corrected = corrections_of(word) if match == "fuzzy" else None
     return Clause(
         tuple(dict.fromkeys([*clause.patterns, *map(words_of, kana_spellings(typed))])),
         variants=tuple(filter(None, (similar, corrected))),
@@ -403,6 +416,7 @@ def marks(text: str, clauses: Sequence[Clause]) -> list[list[int]]:
         places += _places(text, patterns, variants)
         for reading, sources in islice(spelling.other_readings(text), MARKS_MAX):
             places += [(sources[start], sources[end]) for start, end in _places(reading, patterns, variants)]
+        places += _joined_places(text, patterns, variants, places)
     found: list[list[int]] = []
     for start, end in sorted(places)[:MARKS_MAX]:
         if found and start <= found[-1][1]:
@@ -410,6 +424,21 @@ def marks(text: str, clauses: Sequence[Clause]) -> list[list[int]]:
         else:
             found.append([start, end])
     return found
+
+
+def _joined_places(
+    text: str, patterns: set[bytes], variants: Sequence[Variants], marked: Sequence[tuple[int, int]]
+) -> list[tuple[int, int]]:
+    """Start and end of the words that match without their signs. Of "Wi-Fi", `wi*` has `marked` enough already."""
+    whole, starts = tuple(each for each in patterns if each.endswith(b" ")), tuple(patterns)
+    places: list[tuple[int, int]] = []
+    for number, (words, start, end) in enumerate(sorted(joined_words(text), key=lambda each: each[1:])):
+        is_like = words.startswith(starts) or (number < JUDGED_MAX and any(any(each.among(words)) for each in variants))
+        if words.startswith(whole) or (is_like and not any(start <= first < end for first, _ in (*marked, *places))):
+            places.append((start, end))
+        if len(places) == MARKS_MAX:
+            break
+    return places
 
 
 def corrections(text: str, clauses: Sequence[Clause]) -> dict[str, str]:

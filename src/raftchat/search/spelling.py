@@ -57,6 +57,6 @@ def other_readings(text: str) -> Iterator[tuple[str, Sequence[int]]]:
     """
     for version in _VERSION.finditer(text):
         yield version[0], range(version.start(), version.end() + 1)
-    for word in _ENCODED_WORD.finditer(text):
+    for word in _ENCODED_WORD.finditer(text) if "%" in text else ():
         characters = list(_ENCODED_CHARACTER.finditer(text, *word.span()))
         yield "".join(unquote(each[0])[0] for each in characters), [*(each.start() for each in characters), word.end()]

@@ -81,7 +81,7 @@ def test_another_version_of_unicode_rebuilds(history: History, monkeypatch: pyte
     assert history.index() == 2
 
 
-@pytest.mark.parametrize("version", [2, 3, 4])
+@pytest.mark.parametrize("version", [2, 3, 4, 5])
 def test_messages_with_an_index_of_an_earlier_version_are_scanned_until_it_is_rebuilt(
     history: History, monkeypatch: pytest.MonkeyPatch, version: int
 ) -> None:
