@@ -34,10 +34,10 @@ def _is_of_rooms(clause: Clause) -> bool:
 
 
 class _Listed(Search, ABC):
-    _is_newest_first = True
-
     def _compare_listed(self) -> Generator[None, None, bool]:
         """Return whether the search is complete. If not, the log must be searched from the cursor on."""
+        yield from self._search_files()
+        self._in_files = False  # The search of the log need not repeat that.
         can_use_index = any(not (clause.negated or _is_of_rooms(clause)) for clause in self._clauses)
         listed, compared = (yield from self._listed()), 0
         for id, key in listed:
@@ -101,8 +101,6 @@ class _NewestListed(_Listed):
 
 
 class _OldestListed(OldestFirst, _Listed):
-    _is_newest_first = False
-
     def steps(self) -> Generator[None]:
         if (yield from self._compare_listed()):
             self._searched = None

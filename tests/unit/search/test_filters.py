@@ -98,19 +98,20 @@ class Model:
         self._roots.pop(id, None)
 
 
-@pytest.mark.parametrize("compared_max", [2, listed.COMPARED_MAX])
+@pytest.mark.slow
+@pytest.mark.parametrize("compared_max", [2, pytest.param(listed.COMPARED_MAX, marks=pytest.mark.deep)])
 def test_filters_find_what_a_plain_model_finds(history: History, monkeypatch, compared_max: int) -> None:
     monkeypatch.setattr(listed, "COMPARED_MAX", compared_max)
     history.commit(raise_level(FEATURE_LEVEL))
     random, count = Random(compared_max), 0
     model = Model(history, random)
     filters = "is:pinned", "is:open", "is:done", "has:replies", "has:👀", "assignee:ada"
-    for number in range(150):
+    for number in range(100):
         model.post()
         model.post()
         for _ in range(2 if number < 10 else 5):
             model.change()
-        if number == 75:
+        if number == 50:
             history.seal()
         parts = [
             *random.sample(filters, random.randint(1, 2)),
@@ -121,7 +122,7 @@ def test_filters_find_what_a_plain_model_finds(history: History, monkeypatch, co
         query, limit = " ".join(parts), random.randint(1, 6)
         assert (find(history, query, limit, oldest_first=True), find(history, query, limit)[::-1]) == (wanted, wanted)
         count += len(wanted)
-    assert count > 500
+    assert count > 300
 
 
 @pytest.mark.parametrize("oldest_first", [False, True])

@@ -10,6 +10,7 @@ import pytest
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room, set_retention
+from raftchat.chat.conversation.commands import pin
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.texts import NoteFileText
 from raftchat.chat.retention.policy import Policy
@@ -17,6 +18,7 @@ from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.config import FEATURE_LEVEL
 from raftchat.search.file_passages import PASSAGE_CHARACTERS, in_files
 from raftchat.search.find import Search
+from raftchat.search.listed import search_class
 from raftchat.search.oldest_first import OldestFirst
 from raftchat.search.query import parse
 from tests.support.storage.search_history import History
@@ -159,3 +161,14 @@ def test_passage_is_where_most_words_stand_together(history: History, before: in
     assert marked == ["Acme", "pays penalties"]
     assert (passage[:7], passage[-7:]) == ("…filler", "filler…")
     assert len(passage) <= PASSAGE_CHARACTERS + 2
+
+
+@pytest.mark.parametrize("oldest_first", [False, True])
+def test_search_among_pinned_messages_looks_into_their_files(history: History, find, oldest_first: bool) -> None:
+    ids = [attach(history, text, "our Wi-Fi") for text in ("one", "wifi", "three", "not pinned")]
+    for id in ids:
+        read(history, id, "our Wi-Fi")
+    for id in ids[:3]:
+        history.commit(pin(b"hall", id, 0))
+    kind = search_class(parse("is:pinned", history.state), oldest_first=oldest_first)
+    assert find("is:pinned wifi", kind, limit=2) == (ids[:2] if oldest_first else ids[2:0:-1])

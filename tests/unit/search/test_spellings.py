@@ -142,6 +142,7 @@ def test_the_longest_text_of_joined_words_is_indexed_and_marked(history: History
     assert len(marked(text, "ab 1000")) <= MARKS_MAX
 
 
+@pytest.mark.slow
 def test_each_joined_word_of_a_random_text_finds_it_and_is_marked() -> None:
     random, count = Random(1), 0
     pieces = [*"aA1-'., _ج上\u2019\u200c\u066c۲é", "250", "js", "Word"]
