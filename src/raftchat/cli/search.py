@@ -101,10 +101,15 @@ def _time_zone() -> str:
 
 
 def _lines(found: dict[str, Any]) -> str:
-    """Return a line for each message of a result, and one for the words that it lacks."""
+    """Return a line for each message and each matching file of a result, and one for the words that it lacks."""
     posts = found["Conversation"]["Posts"] if "Conversation" in found else [found]
     lacks = [terminal.as_text(f"without: {' '.join(found['Lacks'])}")] if found.get("Lacks") else []
-    return "\n    ".join([*(_line(found | each) for each in posts), *lacks])
+    lines = (line for each in posts for line in (_line(found | each), *map(_file_line, each.get("InFiles", ()))))
+    return "\n    ".join([*lines, *lacks])
+
+
+def _file_line(file: dict[str, Any]) -> str:
+    return terminal.as_text(f"in {file['Name']}: ") + _excerpt(file["Passage"], file["Marks"])
 
 
 def _line(found: dict[str, Any]) -> str:

@@ -56,6 +56,7 @@ from raftchat.client.rooms import RoomCall as RoomCall
 from raftchat.client.rooms import RoomPage as RoomPage
 from raftchat.client.search import Found as Found
 from raftchat.client.search import FoundConversation as FoundConversation
+from raftchat.client.search import FoundInFile as FoundInFile
 from raftchat.client.stream import Stream as Stream
 from raftchat.client.sync import SyncClient as SyncClient
 from raftchat.client.sync import SyncStream as SyncStream

@@ -14,6 +14,21 @@ from raftchat.client.json_values import only_given
 
 
 @dataclass(frozen=True, slots=True)
+class FoundInFile:
+    """A file of a message that has words of the query inside."""
+
+    hash: str
+    name: str
+    passage: str
+    marks: tuple[slice, ...]
+    """The parts of the passage that matched: `passage[mark]`."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> FoundInFile:
+        return cls(value["Hash"], value["Name"], value["Passage"], tuple(slice(*mark) for mark in value["Marks"]))
+
+
+@dataclass(frozen=True, slots=True)
 class FoundConversation:
     """The thread of a result, or its message if that has no replies."""
 
@@ -38,6 +53,8 @@ class Found:
     """In a search by relevance, where `message` is what matches best in it."""
     lacks: tuple[str, ...] = ()
     """In a search by relevance: the plain words of the query that the conversation does not have."""
+    in_files: tuple[FoundInFile, ...] = ()
+    """In a search: the files of `message` whose text matched."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Found:
@@ -48,7 +65,8 @@ class Found:
             posts = tuple(cls.from_json({"RoomName": room, **each}) for each in thread["Posts"])
             conversation = FoundConversation(thread["ID"], thread["Replies"], posts)
         corrections, is_note, lacks = value.get("Corrections", {}), value.get("IsNote", False), value.get("Lacks", ())
-        return cls(room, message, marks, corrections, is_note, conversation, tuple(lacks))
+        in_files = tuple(map(FoundInFile.from_json, value.get("InFiles", ())))
+        return cls(room, message, marks, corrections, is_note, conversation, tuple(lacks), in_files)
 
 
 class SearchCalls(PlainCalls):

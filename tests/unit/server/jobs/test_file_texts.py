@@ -7,14 +7,18 @@ from hashlib import sha256
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, set_role
+from raftchat.cli.search import search
+from raftchat.client import SyncClient
 from raftchat.file_text.output import Text
 from raftchat.server.core.files import text_reading
 from raftchat.server.jobs import file_texts
 from tests.support.documents import docx, pdf
 from tests.support.rest import bearer
 from tests.support.server.files import Archive, running_archive
+from tests.support.server.mcp import request
 from tests.support.server.team import NAME
 from tests.support.server.upgrades import before_upgrade
 from tests.support.waiting import wait_for
@@ -79,6 +83,27 @@ def test_document_is_found_and_quoted_for_those_who_may_read_it(archive: Archive
     (row,) = archive.ask("GET", "/search?q=pays&order=oldest", archive.bob).json()
     digest = sha256(offer).hexdigest()
     assert row["InFiles"] == [{"Hash": digest, "Name": "offer.pdf", "Passage": "Acme pays", "Marks": [[5, 9]]}]
+
+
+@pytest.mark.parametrize("order", ["newest", "relevance"])
+def test_client_command_and_assistant_get_the_passage(
+    archive: Archive, parsed: list[bytes], order: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    share(archive, "offer.txt", b"Acme pays")
+    wait_until_read(archive, 1)
+    url = f"http://127.0.0.1:{archive.worker.port}"
+
+    with SyncClient(url, token=archive.bob) as chat:
+        ((file,),) = (each.in_files for each in chat.search("pays", by_relevance=order == "relevance"))
+    assert (file.name, [file.passage[mark] for mark in file.marks]) == ("offer.txt", ["pays"])
+
+    monkeypatch.setenv("RAFTCHAT_TOKEN", archive.bob)
+    printed = CliRunner().invoke(search, ["--url", url, "--order", order, "pays"]).output
+    assert printed.endswith("[offer.txt]\n    in offer.txt: Acme pays\n")
+
+    call = request("tools/call", name="search", arguments={"Query": "pays", "Order": order})
+    (row,) = archive.ask("POST", "/mcp", archive.bob, call).json()["result"]["structuredContent"]["Messages"]
+    assert row["InFiles"] == [{"Name": "offer.txt", "Passage": "Acme pays"}]
 
 
 def test_only_administrators_see_the_progress(archive: Archive) -> None:

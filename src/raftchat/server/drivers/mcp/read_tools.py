@@ -210,8 +210,8 @@ async def _search_by_relevance(context: Context, wish: _Search) -> Json:
 
 
 def _with_context(row: Json) -> Json:
-    posts = [each["Post"] for each in row["Conversation"]["Posts"]] if "Conversation" in row else []
-    context = [brief(post) for post in posts if post["ID"] != row["Post"]["ID"]]
+    posts = row["Conversation"]["Posts"] if "Conversation" in row else []
+    context = [_message(each) for each in posts if each["Post"]["ID"] != row["Post"]["ID"]]
     members = {name: row.get(name) for name in ("RoomName", "IsNote", "Lacks")} | {"Context": context}
     return _message(row) | {name: value for name, value in members.items() if value}
 
@@ -240,7 +240,8 @@ def _found(body: bytes, before: int | None, *members: str) -> Json:
 
 def _message(row: Json) -> Json:
     question = {"Question": brief(row["Question"], text_max=EXCERPT_MAX)["Message"]} if "Question" in row else {}
-    return brief(row["Post"]) | question
+    in_files = [{name: file[name] for name in _IN_FILE} for file in row.get("InFiles", ())]
+    return brief(row["Post"]) | question | ({"InFiles": in_files} if in_files else {})
 
 
 def _found_schema(optional: Json | None = None, cursors: Json | None = None, **members: Json) -> Json:
@@ -253,6 +254,9 @@ def _found_schema(optional: Json | None = None, cursors: Json | None = None, **m
 def _with_cursors(result: Json, **cursors: int | str | None) -> Json:
     return result | {name: cursor for name, cursor in cursors.items() if cursor is not None}
 
+
+_IN_FILE = {"Name": TEXT, "Passage": TEXT}
+_IN_FILES = described(array(api.shape(_IN_FILE)), "Its files that have words of Query inside.")
 
 TOOLS = (
     Tool(
@@ -309,7 +313,11 @@ TOOLS = (
         result=_found_schema(
             {
                 "IsNote": described(FLAG, "It is no message, but the room's note: see read_note."),
-                "Context": described(array(MESSAGE), "Its thread's first message, and replies that match or answer."),
+                "Context": described(
+                    array(MESSAGE | {"properties": MESSAGE["properties"] | {"InFiles": _IN_FILES}}),
+                    "Its thread's first message, and replies that match or answer.",
+                ),
+                "InFiles": _IN_FILES,
                 "Lacks": described(array(TEXT), "The words of Query that the conversation does not have."),
             },
             {"Cursor": described(TEXT, "There are more results: call again with this Cursor.")},
