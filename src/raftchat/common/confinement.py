@@ -25,7 +25,10 @@ def confine(cpu_max_s: int, memory_max_bytes: int) -> int:
             memory_max_bytes = min(memory_max_bytes, int(available[1]) * 1024 * 3 // 4)
         # Memory can still run out, as in a container. Then the kernel shall end this process, and none of the node's.
         Path("/proc/self/oom_score_adj").write_text("1000")
-    _limit({resource.RLIMIT_CORE: 0, resource.RLIMIT_CPU: cpu_max_s, resource.RLIMIT_AS: memory_max_bytes})
+    _limit({resource.RLIMIT_CORE: 0, resource.RLIMIT_CPU: cpu_max_s + 1, resource.RLIMIT_AS: memory_max_bytes})
+    # The lower limit ends it by SIGXCPU. So SIGKILL tells the parent that the input was not at fault.
+    hard_s = resource.getrlimit(resource.RLIMIT_CPU)[1]
+    resource.setrlimit(resource.RLIMIT_CPU, (min(cpu_max_s, hard_s), hard_s))
     return memory_max_bytes
 
 

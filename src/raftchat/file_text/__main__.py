@@ -7,6 +7,7 @@ first bytes tell its format. The text is written as it is found (`output.py`), s
 from __future__ import annotations
 
 import importlib
+import re
 import sys
 from collections.abc import Callable, Iterable
 from typing import BinaryIO
@@ -17,13 +18,14 @@ from raftchat.file_text.output import BEGUN, capped
 _MEMORY_MIN_BYTES = 64 * 2**20
 """With less, a sound file could fail. It is then better read later."""
 _HEAD_BYTES = 1024
+_PDF = re.compile(rb"(\xef\xbb\xbf)?\s*%PDF-")
 
 
 def _reader_of(file: BinaryIO) -> Callable[[BinaryIO], Iterable[str]]:
     """Import only the reader that this file needs: the libraries take longer to load than most files to read."""
     head = file.read(_HEAD_BYTES)
     file.seek(0)
-    name = "office" if head.startswith(b"PK\3\4") else "pdf" if b"%PDF-" in head else "plain"
+    name = "office" if head.startswith(b"PK\3\4") else "pdf" if _PDF.match(head) else "plain"
     reader: Callable[[BinaryIO], Iterable[str]] = importlib.import_module(f"raftchat.file_text.{name}").pieces
     return reader
 
@@ -33,10 +35,11 @@ def _main(text_max_bytes: int, cpu_max_s: int, memory_max_bytes: int) -> None:
         sys.exit(1)
     file, output = sys.stdin.buffer, sys.stdout.buffer
     read = _reader_of(file)
-    cut_off()
     output.write(BEGUN)
     output.flush()
-    for data in capped(read(file), text_max_bytes):
+    pieces = read(file)
+    cut_off()  # The readers are lazy, so nothing has been parsed yet.
+    for data in capped(pieces, text_max_bytes):
         output.write(data)
         output.flush()
 

@@ -27,7 +27,7 @@ from raftchat.chat.state import ChatState
 from raftchat.search._match import Matcher, Records
 from raftchat.search._runs import Damaged
 from raftchat.search.filters import passes
-from raftchat.search.in_files import InFiles
+from raftchat.search.in_files import IS_NO_FILE_TEXT, InFiles
 from raftchat.search.index_file import IndexFile, Reader, Run, after, discard_index, open_index, runs_of
 from raftchat.search.query import IS_EDIT, Query
 
@@ -176,7 +176,8 @@ class Search:
             if len(self._best) == self._limit:
                 return
             version = self._state.changes.version_of(id)
-            if self.is_current(Found(id, key, version)) and files.matches(id, version):
+            is_possible = self._sees(key) and files.may_match(id, version) and self.is_current(Found(id, key, version))
+            if is_possible and files.matches(id, version):
                 self._take(version, key, version != id)
             yield
 
@@ -236,8 +237,14 @@ class Search:
             self.resume_before = min(self._before, first_index)
             yield ()
 
+    def _candidates(self, index: IndexFile, run: Run, *, only_edits: bool) -> int:
+        """Return a bit for each post or edit of a run that may match. The texts of files are long, and not compared."""
+        if only_edits:
+            return index.candidates(run, [IS_EDIT, *self._clauses])
+        return index.candidates(run, [*self._clauses, IS_NO_FILE_TEXT] if self._state.files.texts else self._clauses)
+
     def _in_run(self, records: Records, index: IndexFile, run: Run, first_index: int) -> Iterator[Hits]:
-        candidates = index.candidates(run, self._clauses if first_index < self._before else [IS_EDIT, *self._clauses])
+        candidates = self._candidates(index, run, only_edits=first_index >= self._before)
         if below := candidates.bit_length():
             steps, bits = index.steps(run), candidates.to_bytes((below + 7) // 8, "little")
             while below:

@@ -8,9 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
+from itertools import batched
 
 from raftchat._log import CorruptLog, Mapped, pack
 from raftchat.chat.commands import KIND_EDIT, KIND_POST
+from raftchat.chat.entries import Entry
 from raftchat.chat.state import ChatState
 from raftchat.search._match import Matcher, Records
 from raftchat.search._runs import Damaged
@@ -18,6 +20,7 @@ from raftchat.search.index_file import IndexFile, Reader, Run, after, discard_in
 from raftchat.search.query import Clause
 
 IS_FILE_TEXT = Clause((b" :text ",))
+IS_NO_FILE_TEXT = IS_FILE_TEXT._replace(negated=True)
 _STEP_FILES = 256
 
 
@@ -27,7 +30,7 @@ def wanted_words(clauses: Sequence[Clause]) -> list[Clause]:
 
 
 class InFiles:
-    """Exhaust `steps()`, then ask `matches` for the `candidates`. Everything raises the log's read errors."""
+    """Exhaust `steps()`, then ask `may_match` and `matches` for the `candidates`. All raise the log's read errors."""
 
     def __init__(self, reader: Reader, state: ChatState, clauses: Sequence[Clause], ids: range) -> None:
         """`ids`: of the messages that may be found."""
@@ -72,26 +75,35 @@ class InFiles:
             yield
 
     def _note(self, entries: Sequence[int], words: int) -> Iterator[None]:
-        for number, entry in enumerate(entries, 1):
-            if (text := self._state.files.texts.at(entry)) is not None and text.id in self._ids:
-                self.candidates[text.id] = text.key
-                self._words_in_files[text.id] = self._words_in_files.get(text.id, 0) | words
-            if number % _STEP_FILES == 0:
-                yield
+        """Note that the files of these entries, which are ascending, may have these words."""
+        for batch in batched(entries, _STEP_FILES, strict=False):
+            messages = self._state.files.texts.messages_between(batch[0], batch[-1])
+            for id, key in filter(None, map(messages.get, batch)):
+                if id in self._ids:
+                    self.candidates[id] = key
+                    self._words_in_files[id] = self._words_in_files.get(id, 0) | words
+            yield
+
+    def may_match(self, id: int, version: int) -> bool:
+        """Whether a candidate has all that its files lack. `version`: its post, or its last edit. Reads no file."""
+        matcher = self._matcher_of_rest(self._words_in_files[id])
+        return any(matcher.matches(pack(each.kind, each.key, each.value)) for each in self._entries(version))
 
     def matches(self, id: int, version: int) -> bool:
-        """Whether a candidate and its files together satisfy the query. `version`: its post, or its last edit."""
-        for entry in self._reader.entries(version, version):
+        """Whether a candidate and its files together satisfy the query."""
+        texts = [each.value for text in self._state.files.texts.of_message(id) for each in self._entries(text.entry)]
+        for entry in self._entries(version):
+            # The matcher reads JSON objects that follow each other as if they were one.
             value = b"{%b}" % entry.value if entry.kind == KIND_POST else entry.value
-            if self._matcher_of_rest(self._words_in_files[id]).matches(pack(KIND_EDIT, entry.key, value)):
-                texts = self._state.files.texts.of_message(id)
-                values = [each.value for text in texts for each in self._reader.entries(text.entry, text.entry)]
-                # The matcher reads JSON objects that follow each other as if they were one.
-                return self._matcher.matches(pack(KIND_EDIT, entry.key, b"".join([value, *values])))
+            return self._matcher.matches(pack(KIND_EDIT, entry.key, b"".join([value, *texts])))
         return False
 
+    def _entries(self, index: int) -> Sequence[Entry]:
+        """Return this entry, or none if compaction is ahead of this worker and has dropped it."""
+        return self._reader.entries(index, index)
+
     def _matcher_of_rest(self, words: int) -> Matcher:
-        """Return a matcher for all that the message itself must have. It spares reading most of the files."""
+        """Return a matcher for all that the message itself must have."""
         if words not in self._matchers_of_rest:
             lacking = [word for number, word in enumerate(self._words) if not words >> number & 1]
             self._matchers_of_rest[words] = Matcher([*self._others, *lacking], 0, 0)

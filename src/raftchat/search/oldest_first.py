@@ -15,7 +15,6 @@ from raftchat.search._match import Records
 from raftchat.search._runs import Damaged
 from raftchat.search.find import Found, Hits, Search, pieces_of
 from raftchat.search.index_file import IndexFile, Run, after, discard_index, runs_of
-from raftchat.search.query import IS_EDIT
 
 _WINDOW_RECORDS = 512
 """How many records the matcher gets at a time. It walks backwards, so the hits of each window are reversed."""
@@ -113,7 +112,7 @@ class OldestFirst(Search):
         yield from self._scan(segment, start, first_index, len(segment.data))
 
     def _in_run(self, records: Records, index: IndexFile, run: Run, first_index: int) -> Iterator[Hits]:
-        candidates = index.candidates(run, [IS_EDIT, *self._clauses] if self._only_edits else self._clauses)
+        candidates = self._candidates(index, run, only_edits=self._only_edits)
         bits, size = candidates.to_bytes((candidates.bit_length() + 7) // 8, "little"), _WINDOW_RECORDS // 8
         steps = index.steps(run) if bits else b""
         for start in range(0, len(bits), size):

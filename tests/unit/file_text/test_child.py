@@ -23,6 +23,10 @@ ENCRYPTED = b"/Encrypt<</Filter/Standard/V 1/R 2/P -4/O<%b>/U<%b>>>/ID[<00><00>]
 ENTITIES = "".join(f'<!ENTITY e{n + 1} "{f"&e{n};" * 10}">' for n in range(12))
 
 
+def slow_document() -> bytes:
+    return zipped({"word/document.xml": "<p><t>first</t></p>", "content.xml": f"<d>{'<a/>' * 10**7}<p>last</p></d>"})
+
+
 def read(data: bytes, **limits: int) -> Text:
     with tempfile.TemporaryFile() as file:
         file.write(data)
@@ -53,14 +57,31 @@ def test_unreadable_file_has_no_text(data: bytes) -> None:
     assert read(data) == Text()
 
 
+def test_text_that_mentions_the_signature_of_a_pdf_is_read_as_text() -> None:
+    assert read(b"Each one begins with %PDF-1.4") == Text("Each one begins with %PDF-1.4")
+
+
 def test_file_that_needs_too_much_memory_keeps_what_was_read() -> None:
     data = pdf("first", b" " * 80 * MIB, "last")
     assert read(data, file_read_memory_max_bytes=80 * MIB) == Text("first")
 
 
 def test_file_that_needs_too_much_time_keeps_what_was_read() -> None:
-    members = {"word/document.xml": "<p><t>first</t></p>", "content.xml": f"<d>{'<a/>' * 10**7}<p>last</p></d>"}
-    assert read(zipped(members), file_read_cpu_max_s=1) == Text("first")
+    assert read(slow_document(), file_read_cpu_max_s=1) == Text("first")
+
+
+def test_child_that_is_killed_from_outside_does_not_blame_the_file(monkeypatch) -> None:
+    read_all = ConfinedChild.read
+
+    async def kill_after_first_line(child: ConfinedChild, size_bytes: int) -> bytes:
+        first = await child.read_line()
+        child.kill()
+        return first + await read_all(child, size_bytes)
+
+    monkeypatch.setattr(ConfinedChild, "read", kill_after_first_line)
+    with pytest.raises(text_reading.Interrupted) as raised:
+        read(slow_document())
+    assert raised.value.text == Text("first")
 
 
 def test_child_that_hangs_before_it_starts_is_killed_and_the_file_is_not_blamed(monkeypatch) -> None:

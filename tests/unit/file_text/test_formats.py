@@ -54,6 +54,7 @@ def test_open_document_gives_its_paragraphs_without_deleted_ones() -> None:
     [
         *(("Müller;Größe;12 €", each) for each in ("utf-8", "utf-8-sig", "utf-16", "cp1252")),
         ("Société;Échéance;Crème brûlée à emporter", "cp1252"),
+        ("Imię;Miejscowość;Łódź;Gdańsk;Zamówienie złożone", "cp1250"),
         ("Фамилия;Город;Иванов;Москва;Договор поставки оборудования", "cp1251"),
         ("名前,住所,電話番号,山田太郎,東京都の会議室を予約しました", "cp932"),
     ],
@@ -62,8 +63,9 @@ def test_text_is_decoded_as_spreadsheets_save_it(text: str, encoding: str) -> No
     assert text_of(plain, text.encode(encoding)).beginning == text
 
 
-def test_one_broken_byte_does_not_spoil_utf_8() -> None:
-    assert text_of(plain, "Größe ".encode() + b"\xff end").beginning == "Größe end"
+@pytest.mark.parametrize("shift", range(3))
+def test_long_text_in_utf_8_is_recognised_wherever_its_sample_ends(shift: int) -> None:
+    assert text_of(plain, (" " * shift + "日本語" * 30_000).encode()).beginning.startswith("日本語日本語")
 
 
 def test_binary_file_has_no_text() -> None:

@@ -66,6 +66,11 @@ class TextRows:
         """Return the entries of a range that hold the text of a file, ascending."""
         return [row[0] for row in self._by_entry.scan(start=(max(first_index, _FIRST_ENTRY),), stop=(last_index + 1,))]
 
+    def messages_between(self, first_index: int, last_index: int) -> dict[int, tuple[int, bytes]]:
+        """Return the ID and room key of the message for each of `entries_between`."""
+        rows = self._by_entry.scan(start=(max(first_index, _FIRST_ENTRY),), stop=(last_index + 1,))
+        return {entry: (id, key) for entry, id, _, key in rows}
+
     def any_between(self, first_index: int, last_index: int) -> bool:
         return any(self._by_entry.scan(start=(max(first_index, _FIRST_ENTRY),), stop=(last_index + 1,)))
 

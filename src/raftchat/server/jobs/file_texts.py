@@ -1,8 +1,8 @@
 """On the leader: reads the text of the files that wait for it, one at a time and the newest first.
 
 The waiting files are chat state (`chat/files/texts.py`), so a new leader goes on where the old one stopped. A file
-is parsed once, whatever comes of it. Only one that could not be fetched, or whose text could not be stored, is tried
-again.
+is parsed once, whatever comes of it. It is tried again only if the server was at fault: the file could not be fetched,
+the child was killed, or the text could not be stored.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from raftchat.chat.files.texts import FilesWait, ListFiles, NoteFileText, readab
 from raftchat.config import Config
 from raftchat.file_text.output import Text
 from raftchat.server.core.access.commits import commit_change
-from raftchat.server.core.files.text_reading import text_of
+from raftchat.server.core.files.text_reading import Interrupted, text_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 
@@ -35,6 +35,8 @@ _LISTED_MESSAGES = 50
 _LISTINGS_IN_A_ROW = 20
 _TWINS_MAX = 20
 """How many other messages with the same file are asked for its text."""
+_INTERRUPTIONS_MAX = 4
+"""After so many, what was read of a file counts as its text. It may be what exhausts the server."""
 _PUT_OFF_MAX = 1000
 """When so many files are put off, the fault is not theirs, and no others are tried meanwhile."""
 
@@ -42,6 +44,10 @@ _PUT_OFF_MAX = 1000
 class _PutOff(NamedTuple):
     until_s: float
     pause_s: float
+    interruptions: int
+
+
+_NEVER = _PutOff(0, 0, 0)
 
 
 class FileTextJob:
@@ -109,9 +115,10 @@ class FileTextJob:
             if services.replica.state.files.texts.get(file.id, file.digest) == file:
                 await commit_change(services, _fitting(note, file.key, services.config))
         except (Problem, OSError, LogError) as error:
-            before = self._put_off.get(file)
-            pause_s = _RETRY_S if before is None else min(2 * before.pause_s, _RETRY_MAX_S)
-            self._put_off[file] = _PutOff(services.clock_s() + pause_s, pause_s)
+            before = self._put_off.get(file, _NEVER)
+            pause_s = min(max(_RETRY_S, 2 * before.pause_s), _RETRY_MAX_S)
+            interruptions = before.interruptions + isinstance(error, Interrupted)
+            self._put_off[file] = _PutOff(services.clock_s() + pause_s, pause_s, interruptions)
             why = error.code if isinstance(error, Problem) else error
             log.warning("A file waits to be read for search: %s", why, extra={"id": file.id, "retry_s": pause_s})
             await asyncio.sleep(_LOOK_S)
@@ -125,6 +132,10 @@ class FileTextJob:
             if problem.code != "file_gone":
                 raise
             text = Text()
+        except Interrupted as interrupted:
+            if self._put_off.get(file, _NEVER).interruptions + 1 < _INTERRUPTIONS_MAX:
+                raise
+            text = interrupted.text
         if shown is None or not text.beginning:
             return NoteFileText(file.id, file.digest)
         return NoteFileText(file.id, file.digest, fields.get("Thread", 0), shown["Name"], *text)

@@ -159,6 +159,24 @@ def test_file_that_must_be_fetched_waits_for_that_without_holding_up_others(
     assert found(archive, "acme") == [away, here]
 
 
+@pytest.mark.parametrize(("kills", "word"), [(3, "whole"), (99, "part")])
+def test_file_whose_reader_is_killed_is_tried_a_few_times(
+    archive: Archive, monkeypatch: pytest.MonkeyPatch, kills: int, word: str
+) -> None:
+    calls = []
+
+    async def read(config, source) -> Text:
+        calls.append(source)
+        if len(calls) <= kills:
+            raise text_reading.Interrupted(Text("part"))
+        return Text("whole")
+
+    monkeypatch.setattr(text_reading, "read_in_child", read)
+    id = share(archive, "plan.pdf", b"%PDF-")
+    wait_until_read(archive, 1)
+    assert (found(archive, word), len(calls)) == ([id], 4)
+
+
 def test_text_that_json_makes_too_long_for_a_record_is_shortened(archive: Archive, parsed: list[bytes]) -> None:
     id = share(archive, "quotes.csv", b"acme " + b'"' * 200_000)
     wait_until_read(archive, 1)

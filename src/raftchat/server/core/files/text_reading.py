@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
+import signal
 import tempfile
 from contextlib import ExitStack, suppress
 from typing import IO
@@ -20,6 +21,15 @@ _WALL_TIMES_CPU = 12
 """The child has a low priority, so on a busy server it may take this many times its CPU time."""
 
 
+class Interrupted(OSError):
+    """The child was ended from outside, as on a server that lacks time or memory. The file may be sound."""
+
+    def __init__(self, text: output.Text) -> None:
+        super().__init__("its process was ended before it had finished")
+        self.text = text
+        """What it had read."""
+
+
 async def text_of(services: Services, file: Attachment) -> output.Text:
     """Return what can be read of a file within the limits. Raises Problem or OSError if the file is not at fault."""
     with ExitStack() as stack:
@@ -27,16 +37,19 @@ async def text_of(services: Services, file: Attachment) -> output.Text:
 
 
 async def read_in_child(config: Config, source: IO[bytes]) -> output.Text:
-    """Return what can be read of an open file within the limits. Raises OSError if the child cannot start."""
+    """Return what can be read of an open file within the limits. Raises Interrupted, or OSError without a child."""
     limits = config.file_text_max_bytes, config.file_read_cpu_max_s, config.file_read_memory_max_bytes
     async with ConfinedChild("raftchat.file_text", source, *limits) as child:
         deadline = asyncio.get_running_loop().call_later(_WALL_TIMES_CPU * config.file_read_cpu_max_s, child.kill)
         try:
             text = output.parse(await child.read(config.file_text_max_bytes))
+            status = await child.status()
         finally:
             deadline.cancel()
         if text is None:
-            raise OSError(f"its process lacks memory or a library, and ended with status {await child.status()}")
+            raise OSError(f"its process lacks memory or a library, and ended with status {status}")
+        if status in (-signal.SIGKILL, -signal.SIGTERM, -signal.SIGINT):
+            raise Interrupted(text)
         return text
 
 
