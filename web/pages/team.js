@@ -11,6 +11,7 @@ import { SwitchSections } from "../ui/switches.js";
 import { logo, teamName } from "../team/brand.js";
 import { closedChoice } from "../team/closed.js";
 import { DefaultRooms } from "../team/default-rooms.js";
+import { FileTextsProgress } from "../team/file-texts.js";
 import { InviteList } from "../team/invite-list.js";
 
 export class TeamPage {
@@ -18,6 +19,7 @@ export class TeamPage {
   #profile;
   #access;
   #switches;
+  #fileTexts;
   #rooms;
   #list;
 
@@ -25,7 +27,9 @@ export class TeamPage {
     const { store, chat } = (this.#app = app);
     this.#profile = new Form("team-profile", draw);
     this.#access = new Form("team-access", draw);
-    this.#switches = new SwitchSections(TEAM_SWITCHES, { load: () => chat.teamSettings(), save: (options) => chat.setTeamSettings(options) }, draw);
+    this.#fileTexts = new FileTextsProgress(chat, draw);
+    const save = (options) => chat.setTeamSettings(options).finally(() => store.shown === "team" && this.#fileTexts.enter());
+    this.#switches = new SwitchSections(TEAM_SWITCHES, { load: () => chat.teamSettings(), save }, draw);
     this.#rooms = new DefaultRooms(app, draw);
     this.#list = new InviteList(app, draw, "team");
     store.on("team", draw);
@@ -35,6 +39,7 @@ export class TeamPage {
   enter() {
     this.#rooms.enter();
     this.#switches.enter();
+    this.#fileTexts.enter();
     return this.#list.enter();
   }
 
@@ -42,6 +47,7 @@ export class TeamPage {
     this.#profile.reset();
     this.#access.reset();
     this.#switches.leave();
+    this.#fileTexts.leave();
     this.#rooms.leave();
     this.#list.leave();
   }
@@ -56,7 +62,7 @@ export class TeamPage {
       ${this.#accessView()}
       <section>${this.#list.view()}</section>
       ${this.#rooms.view()}
-      ${this.#switches.view()}`;
+      ${this.#switches.view({ SearchInFiles: this.#fileTexts.view() })}`;
   }
 
   #profileView() {

@@ -1,7 +1,7 @@
 // The switches of the page: one entry for each boolean setting of the server's chat/settings/declared.py.
 // The switch, and the sentence and label of its records in the audit log, follow from the entry.
 
-import { t, tx } from "./i18n.js";
+import { t, tc, tx } from "./i18n.js";
 
 /** @typedef {(names: { actor: string | object, of: object }) => unknown[]} Sentence `of` is the room. */
 /**
@@ -26,6 +26,12 @@ export const TEAM_SWITCHES = [
       on: ({ actor }) => tx("{actor} allowed keeping messages on people's devices.", { actor }),
       off: ({ actor }) => tx("{actor} forbade keeping messages on people's devices.", { actor }),
     },
+  },
+  {
+    name: /* untranslated */ "SearchInFiles",
+    title: tc("noun", "Search"),
+    label: t("Search the text inside files, such as PDFs, documents and spreadsheets"),
+    hint: t("If you turn this off, the text that was read is erased, and the files stay. Turning it on reads them all again."),
   },
 ];
 

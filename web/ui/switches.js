@@ -64,10 +64,12 @@ export class SwitchSections {
     return this.#take(this.#calls.save({ [name[0].toLowerCase() + name.slice(1)]: isOn }));
   }
 
-  view() {
+  /** @param {Record<string, unknown>} [whileOn] By a switch's name, what stands below it while it is on. */
+  view(whileOn = {}) {
     return this.#sections.map(({ entry, form }) => html`<section>
       <h2>${entry.title}</h2>
       ${this.#values && switchView(entry, this.#values, (isOn) => form.run(() => this.#save(entry, isOn), t("Saved.")))}
+      ${Boolean(this.#values?.[entry.name]) && whileOn[entry.name]}
       ${form.status()}
     </section>`);
   }
