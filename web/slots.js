@@ -94,7 +94,7 @@ export const slots = {
   messageMarks: new Slot(),
   /** @type {Slot<(timeline: import("./state/timeline.js").Timeline) => View>} Below the last message. */
   timelineFooters: new Slot(),
-  /** @type {Slot<(file: import("./protocol.js").File) => ((link: HTMLElement) => unknown) | null>} What a click on a file does instead of downloading it. */
+  /** @type {Slot<(file: import("./protocol.js").File) => ((link: HTMLElement, quote?: { text: string, marked: boolean }[]) => unknown) | null>} What a click on a file does instead of downloading it. `quote`: the place to show. */
   fileOpeners: new Slot(),
 
   // The composer. `store.changed("composer")` draws it again.

@@ -21,6 +21,6 @@ export function mountReader(app) {
   const use = onDemand(app, () => import("./reader.js"), { preloads: true });
   slots.fileOpeners.add((file) => {
     const format = formatOf(file);
-    return format && ((link) => use(({ Reader }) => link.isConnected && !dialog.open && new Reader(app, dialog, file, format).open(link)));
+    return format && ((link, quote) => use(({ Reader }) => link.isConnected && !dialog.open && new Reader(app, dialog, file, format).open(link, quote)));
   });
 }

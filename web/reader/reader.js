@@ -9,6 +9,7 @@ import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { Pattern } from "./pattern.js";
 import { openPdf } from "./pdf.js";
+import { Quoted } from "./quoted.js";
 import { Search } from "./search.js";
 import { openText } from "./text.js";
 
@@ -52,6 +53,8 @@ export class Reader {
   #showsHits = false;
   #opened = -1; // the index of the hit that was opened last
   #searchTimer = 0;
+  /** @type {Quoted | null} The place that is to be shown, until it is found or the user takes over. */
+  #quoted = null;
 
   /**
    * @param {import("../app.js").App} app @param {HTMLDialogElement} dialog
@@ -68,8 +71,10 @@ export class Reader {
   /**
    * Opens the dialog. It closes when the file's message is deleted, or hidden from this user.
    * @param {HTMLElement} link The file's link in that message.
+   * @param {import("./quoted.js").Quote} [quote] What a search result has quoted of the file.
    */
-  open(link) {
+  open(link, quote) {
+    this.#quoted = quote ? new Quoted(quote) : null;
     const dialog = this.#dialog;
     const removals = new MutationObserver(() => link.isConnected || dialog.close());
     // The browser's own search would see only the part that is shown.
@@ -121,7 +126,31 @@ export class Reader {
     const content = await (this.#format === "pdf" ? openPdf(host) : openText(host, this.#format === "table")).catch(host.fail);
     if (!content || signal.aborted) return;
     this.#content = content;
-    this.#show(content.isSequential ? 0 : this.#part);
+    if (this.#quoted?.word) this.#findQuoted(this.#quoted);
+    else this.#show(content.isSequential ? 0 : this.#part);
+  }
+
+  /** @param {Quoted} quoted */
+  #findQuoted(quoted) {
+    this.#find(quoted.word);
+    this.#quoted = quoted;
+    /** @type {HTMLInputElement} */ (this.#dialog.querySelector("input")).value = quoted.word;
+  }
+
+  /** Draws a search's progress, or shows the quoted place as soon as that is known. @param {Search} search */
+  #follow(search) {
+    const hit = this.#quoted?.among(search.hits, search.isRunning);
+    if (hit) this.#openHit(search, hit);
+    else if (this.#quoted && !search.isRunning) {
+      this.#endSearch();
+      this.#show(0);
+    } else this.#draw();
+  }
+
+  /** @param {Search} search @param {Hit} hit */
+  #openHit(search, hit) {
+    [this.#opened, this.#quoted] = [search.hits.indexOf(hit), null];
+    this.#show(hit.part, { hit });
   }
 
   /** @param {number} start @param {number} end @param {AbortSignal} signal */
@@ -148,7 +177,7 @@ export class Reader {
   #endSearch() {
     clearTimeout(this.#searchTimer);
     this.#search?.end();
-    this.#search = null;
+    this.#search = this.#quoted = null;
   }
 
   /** Lists the places that have these words. Without any, it shows the file again. @param {string} query */
@@ -156,7 +185,7 @@ export class Reader {
     this.#endSearch();
     if (!this.#content) return;
     if (!query.trim()) return this.#showsHits ? this.#show(this.#part) : this.#draw();
-    const search = (this.#search = new Search(this.#content.search(new Pattern(query)), () => search === this.#search && this.#draw()));
+    const search = (this.#search = new Search(this.#content.search(new Pattern(query)), () => search === this.#search && this.#follow(search)));
     this.#extend(search);
     this.#showHits();
   }
@@ -176,11 +205,7 @@ export class Reader {
 
   /** @param {Search} search */
   #hitsView(search) {
-    const open = (/** @type {Hit} */ hit) => {
-      this.#opened = search.hits.indexOf(hit);
-      this.#show(hit.part, { hit });
-    };
-    return search.view(open, () => this.#extend(search));
+    return search.view((hit) => this.#openHit(search, hit), () => this.#extend(search));
   }
 
   #searchBar() {

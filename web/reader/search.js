@@ -42,7 +42,7 @@ export class Search {
   /** @type {Hit[]} */
   hits = [];
   isComplete = false;
-  #isRunning = false;
+  isRunning = false;
   #isEnded = false;
   #source;
   #changed;
@@ -55,15 +55,15 @@ export class Search {
 
   /** Reads on until the list is longer by `HITS_AT_ONCE`. Rejects if the file cannot be read. */
   async extend() {
-    if (this.#isRunning) return;
-    this.#isRunning = true;
+    if (this.isRunning) return;
+    this.isRunning = true;
     for (const wanted = this.hits.length + HITS_AT_ONCE; !this.#isEnded && !this.isComplete && this.hits.length < wanted; ) {
       const { done, value } = await this.#source.next();
       this.isComplete = Boolean(done);
       if (value) this.hits.push(value);
       else this.#changed();
     }
-    this.#isRunning = false;
+    this.isRunning = false;
     this.#changed();
   }
 
@@ -73,7 +73,7 @@ export class Search {
 
   get status() {
     const { length } = this.hits;
-    if (this.#isRunning) return t("Searching…");
+    if (this.isRunning) return t("Searching…");
     if (!length) return t("Nothing found.");
     return this.isComplete ? tn("{count} match", "{count} matches", length) : tn("First {count} match", "First {count} matches", length);
   }
