@@ -26,6 +26,7 @@ from tests.support.raw_mails import AS_MAIL
 from tests.support.server.oauth import Assistant
 from tests.support.stand_ins.authenticator import app_code
 from tests.support.stand_ins.mail_server import MailServer
+from tests.support.waiting import wait_for
 
 HERE = Path(__file__).parent
 ADMIN, MEMBER, LEAVER, BOT = "Ζωή", "Δήμος", "Ξένη", "ρομπότ"
@@ -300,7 +301,15 @@ def search(walker: Walker, team: Team) -> None:
     walker.open("#switch")
     walker.type("#switcher-name", WORD, "#switcher .result")
     walker.page.locator("#switcher").get_by_text(walker.label("Show all results")).click()
-    walker.look("#search-results li")
+    walker.look("#search-results .found-reply")
+    walker.type("#search-text", f"{WORD} άλλο", "#search-results .found-facts :text('άλλο')")
+    wait_for("the table is read", lambda: team.ask("GET", "/search?q=3+has:file"), 60)
+    walker.type("#search-text", "3 has:file", "#search-results .found-in-file")
+    walker.open(walker.page.locator("#search-results .found-in-file").first)
+    walker.look("#reader .reader-hit")
+    walker.close()
+    walker.type("#search-text", "is:", "#search-offers button")
+    walker.type("#search-text", WORD, "#search-results .found-reply")
 
 
 def filled_pages(walker: Walker, team: Team) -> None:

@@ -138,7 +138,7 @@ def test_search_mentions_and_dates_lead_to_their_message(new_context: NewContext
     results = page.locator("#switcher .result")
     press(page, "Control+k", *"fill")
     expect(results).to_have_count(20)
-    expect(page.locator("#switcher-status")).to_have_text("20+ messages")
+    expect(page.locator("#switcher-status")).to_have_text("20+ conversations")
     press(page, "ArrowUp", "Enter")
     expect(results).to_have_count(40)
     check(page)

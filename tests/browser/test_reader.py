@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
+from tests.browser import axe
 from tests.browser.looks import looks_right
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import visit
+from tests.support.browser.page import open_page, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.files import Person
 from tests.support.waiting import wait_for
@@ -206,3 +209,27 @@ def test_large_files_are_read_in_parts(page: Page, node: Node) -> None:
     reader.get_by_role("button", name="Next part").click()
     expect(reader.locator("table")).to_contain_text("49")
     assert first + reader.locator("tbody tr").evaluate_all(CELLS) == rows
+
+
+@pytest.mark.sampled(group="medium")
+def test_a_search_result_quotes_a_file_and_opens_it_at_that_place(page: Page, node: Node) -> None:
+    lines = [f"line {n}" for n in range(500)]
+    lines[300] = "the depot moves to Zürich in May"
+    with Person(node) as guest:
+        for name, data in (("minutes.txt", "\n".join(lines).encode()), ("book.pdf", pdf(3))):
+            guest.post("/rooms/general", files={"file": (name, data)})
+        wait_for("both are read", lambda: all(guest.get(f"/search?q={q}").json() for q in ("depot", "chapter")), 60)
+    open_page(page, "search")
+    page.fill("#search-text", "zurich")
+    quote, reader = page.locator("#search-results .found-in-file"), page.locator("#reader")
+    expect(quote).to_have_text(re.compile(r"minutes\.txt.*the depot moves to Zürich in May", re.S))
+    assert not axe.is_there() or axe.complaints(page) == []
+    quote.press("Enter")
+    expect(reader.locator(".reader-hit mark")).to_have_text("Zürich")
+    expect(reader.locator(".reader-hit")).to_be_in_viewport()
+    page.keyboard.press("Escape")
+    expect(quote).to_be_focused()
+
+    page.fill("#search-text", '"chapter 3"')
+    quote.filter(has_text="book.pdf").click()
+    expect(reader.locator('[data-page="3"] .pdf-match')).to_be_in_viewport()

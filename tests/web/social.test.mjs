@@ -16,6 +16,7 @@ test("a snippet is plain text around its first match", () => {
   assert.equal(shown("😀 **a** `b`\n- c", [[4, 5], [9, 10]]).slice(0, 10), "😀 «a» «b»");
   assert.match(shown("[here](https://example.org)", [[15, 22]]), /«example»/);
   assert.match(shown(`${"word ".repeat(99)}it${" word".repeat(99)}`, [[495, 497]]), /^…(word ){7}«it».{100,200}…$/);
+  assert.equal(shown(`${"word ".repeat(20)}it`, [[100, 102]]), `${"word ".repeat(20)}«it»`); // a short one is whole
   assert.equal(shown("", [], [{ Name: "a.png" }]), ""); // a result shows its files as cards
 });
 

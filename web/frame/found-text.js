@@ -8,12 +8,14 @@ import { html } from "../ui/render.js";
 export const SEARCH_HELP = sentences(
   /* Translators: Keep the straight quotation marks and the signs - and *, which are search syntax. */
   t('Type "exact words" in quotes, -word to exclude a word, or *ending to match the end of a word.'),
-  t("Filters: {operators}", { operators: /* untranslated */ "from:name in:room has:link before:2026-12-31 after: on:" }),
+  t("Filters: {operators}", { operators: /* untranslated */ "from:name in:room has:file has::eyes: is:pinned is:open assignee:me before:2026-12-31" }),
 );
 
-/** @param {number} count @param {unknown} hasMore */
-export const resultCount = (count, hasMore) =>
-  (hasMore ? tn("{count}+ message", "{count}+ messages", count) : tn("{count} message", "{count} messages", count));
+/** @param {import("../state/finder.js").Finder} finder */
+export function resultCount({ results: { length }, next, isRanked }) {
+  if (isRanked) return next ? tn("{count}+ conversation", "{count}+ conversations", length) : tn("{count} conversation", "{count} conversations", length);
+  return next ? tn("{count}+ message", "{count}+ messages", length) : tn("{count} message", "{count} messages", length);
+}
 
 /** Offers a corrected search, if there is one. @param {string | undefined} text @param {(text: string) => void} search */
 export const suggestionView = (text, search) => html`<div aria-live="polite">${text && html`<p class="note command">${

@@ -1,22 +1,12 @@
-// The options of the search dialog: rooms, people and messages. Each is { key, view, run }, perhaps with a label.
+// The options of the search dialog: rooms and people. Each is { key, view, run }, perhaps with a label.
 
-import { directionOf } from "../text/direction.js";
-import { isByProgram } from "../ui/bot-tag.js";
-import { fileLabel, fileSign } from "../files/cards.js";
-import { smallPicture } from "../files/picture-queue.js";
 import { shownName } from "../state/people.js";
 import { visitedRooms } from "../state/visited-rooms.js";
-import { t, tx } from "../text/i18n.js";
+import { t } from "../text/i18n.js";
 import { cleanName, lookalikeKey } from "../text/names.js";
-import { snippet } from "../text/snippet.js";
-import { authorAvatar } from "../ui/avatar.js";
-import { briefText, fullText } from "../ui/element.js";
-import { guestTag } from "../ui/guest-tag.js";
-import { icon } from "../ui/icons.js";
-import { authorView, nameView } from "../ui/person-name.js";
+import { nameView } from "../ui/person-name.js";
 import { html } from "../ui/render.js";
-import { snippetView } from "./found-text.js";
-import { goTo, goToThread, presenceAvatar, roomIcon } from "./parts.js";
+import { goTo, presenceAvatar, roomIcon } from "./parts.js";
 import { describe, isMuted, isUnused, matchRank, partnerOf, roomOf, titleOf } from "./rooms.js";
 
 const ROOMS_MAX = 12;
@@ -75,32 +65,3 @@ export const personOption = ({ store, openDirect }, name) => ({
   view: html`${presenceAvatar(store, name)}<span class="name" dir="auto">${nameView(name)}</span>`,
   run: () => openDirect([name]),
 });
-
-// The whole result is one control, so a file is no link here.
-const fileView = (chat, file) => html`<span class="file-card">
-  ${file.Thumbnail || file.Preview ? html`<span class="file-sign">${smallPicture(chat, file)}</span>` : fileSign(file)}
-  ${fileLabel(file)}
-</span>`;
-
-export function messageOption(app, result) {
-  const [{ store, chat }, { RoomName, Post, IsNote }] = [app, result];
-  const room = roomOf(store, RoomName);
-  const title = html`<bdi>${room.direct ? "" : "#"}${titleOf(store, RoomName)}</bdi>`;
-  // Translators: Where a search result was written: "Zoe · with Ada · 10:15", "Zoe · in #general · 10:15".
-  const place = room.direct && !room.isNotes ? tx("with {names}", { names: title }) : tx("in {room}", { room: title });
-  const isToMe = !IsNote && room.direct && !room.isNotes && partnerOf(store, room) === Post.User;
-  const posted = new Date(Post.PostedAt);
-  result.parts ??= snippet(result);
-  return {
-    key: /* untranslated */ `message ${Post.ID}`,
-    kind: "result",
-    view: html`${IsNote ? html`<span class="avatar hue-2">${icon("note")}</span>` : authorAvatar(Post)}<div>
-      <small>${guestTag(Post)}<strong>${IsNote ? t("Room note") : authorView(Post)}</strong>${isByProgram(Post) ? ` ${t("(bot)")}` : Post.ByAssistant && ` ${t("(via assistant)")}`} ·
-        ${isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place} · <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
-      <p dir=${directionOf(Post.Message)}>${snippetView(result.parts)}</p>
-      ${Post.LinkPreview && html`<small><bdi>${Post.LinkPreview.Title}</bdi></small>`}
-      ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map((file) => fileView(chat, file))}</div>`}
-    </div>`,
-    run: () => (IsNote ? goToThread(app, RoomName, "pins") : goTo(store, RoomName, Post.ID)),
-  };
-}

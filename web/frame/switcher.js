@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { Finder, HERE, MENTIONS } from "../state/finder.js";
+import { followChanges } from "../state/found-changes.js";
 import { people } from "../state/people.js";
 import { t, tc } from "../text/i18n.js";
 import { avatar } from "../ui/avatar.js";
@@ -11,7 +12,8 @@ import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { asCommand, chipText, termOf, unfinishedFilter } from "./chips.js";
-import { firstGroups, messageOption, personOption, roomOptions } from "./found.js";
+import { firstGroups, personOption, roomOptions } from "./found.js";
+import { messageOption } from "./found-message.js";
 import { pageOptions } from "./found-pages.js";
 import { resultCount, SEARCH_HELP, suggestionView } from "./found-text.js";
 import { addDialog, goTo, roomIcon, roomSearch } from "./parts.js";
@@ -38,8 +40,8 @@ export class Switcher {
     this.#finder = new Finder(app, redraw);
     this.#findRooms = roomSearch(app.session);
     for (const topic of ["rooms", "presence", "people"]) store.on(topic, soon(redraw));
-    store.on("rights", (room) => store.rooms.has(room) || this.#finder.drop(({ RoomName }) => RoomName === room));
-    chat.on("deleted", (room, id) => this.#finder.drop(({ Post }) => Post.ID === id));
+    followChanges(app, this.#finder);
+    this.#dialog.addEventListener("close", () => this.#dialog.open || this.#finder.ask(""));
     chat.on("account", () => {
       [this.#resumed, this.#chips] = [null, []];
       this.#finder.ask("");
@@ -140,11 +142,11 @@ export class Switcher {
   }
 
   get #status() {
-    const { busy, problem, results, next } = this.#finder;
+    const { busy, problem, results } = this.#finder;
     const { typed, isRoom, offers } = this.#unfinished ?? {};
     if (offers?.length && !results.length) return isRoom ? t("Choose a room.") : t("Choose a person.");
     if (busy || problem) return busy ? t("Searching…") : problem;
-    if (results.length) return resultCount(results.length, next);
+    if (results.length) return resultCount(this.#finder);
     if (this.#options.length) return "";
     if (typed && isRoom) return t("Nothing found. No room is called “{name}”.", { name: typed });
     if (typed && people.size) return t("Nothing found. Nobody is called “{name}”.", { name: typed });
@@ -173,11 +175,11 @@ export class Switcher {
 
   #groups() {
     if (!this.#text && !this.#chips.length) return firstGroups(this.#app);
-    const { people: names, results, next } = this.#finder;
+    const { people: names, results, next, isRanked } = this.#finder;
     const rooms = this.#chips.length ? [] : roomOptions(this.#app, this.#text);
     const pages = this.#chips.length ? [] : pageOptions(this.#app, this.#text);
     const isNew = (name) => !rooms.some(({ partner }) => partner === name);
-    const more = { key: "more", kind: "more", view: t("Show older messages"), run: () => this.#more() };
+    const more = { key: "more", kind: "more", view: isRanked ? t("Show more results") : t("Show older messages"), run: () => this.#more() };
     const messages = [...results.map((result) => messageOption(this.#app, result)), ...(next ? [more] : [])];
     const [showAll] = slots.searchPages.items;
     const view = html`${icon("search")}${t("Show all results")}`;

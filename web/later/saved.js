@@ -1,6 +1,6 @@
 // The list of the account's saved messages, to open or remove them. Pages and rows are those of the search.
 
-import { messageOption } from "../frame/found.js";
+import { messageOption } from "../frame/found-message.js";
 import { Finder, SAVED } from "../state/finder.js";
 import { t } from "../text/i18n.js";
 import { permalink } from "../ui/element.js";
@@ -75,7 +75,7 @@ export class SavedList {
 
   /** @param {Result} result @param {Result["Post"]} message */
   #amend(result, message) {
-    Object.assign(result, { Post: message, parts: null });
+    result.Post = message;
     this.#draw();
   }
 

@@ -1,36 +1,28 @@
 // The search page. It keeps its results and its place while one of them is read in its room.
 
 import { asCommand } from "../frame/chips.js";
-import { messageOption } from "../frame/found.js";
 import { resultCount, SEARCH_HELP, suggestionView } from "../frame/found-text.js";
 import { Finder } from "../state/finder.js";
+import { followChanges } from "../state/found-changes.js";
+import { rowKey } from "../state/found-rows.js";
 import { people } from "../state/people.js";
-import { excerpt } from "../text/excerpt.js";
 import { t } from "../text/i18n.js";
-import { hasMouse, permalink, soon } from "../ui/element.js";
-import { guestTag } from "../ui/guest-tag.js";
+import { hasMouse, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
-import { authorView } from "../ui/person-name.js";
 import { html, keyed, memo } from "../ui/render.js";
-import { Context } from "./context.js";
-import { filtersView, orderButton } from "./filters.js";
+import { filtersView, offersFor, orderButton } from "./filters.js";
 import { EMPTY, fromSwitcher, keep, kept, textOf } from "./query.js";
+import { rowView } from "./row.js";
 
 /** @typedef {import("../protocol.js").Found} Found */
 /** @typedef {import("./query.js").Query} Query */
-
-const CONTEXT_LENGTH = 160;
-/** @type {undefined[]} */
-const NO_NEIGHBOURS = [];
 
 export class SearchPage {
   #app;
   #draw;
   #handover;
   #finder;
-  #context;
-  #nearView;
   #query = EMPTY;
   #isShown = false;
   #top = 0;
@@ -40,21 +32,13 @@ export class SearchPage {
     this.#app = app;
     this.#handover = handover;
     const root = app.find("search-page");
-    this.#nearView = new IntersectionObserver((entries) => {
-      const near = new Set(entries.filter((each) => each.isIntersecting).map(({ target }) => target.id));
-      for (const result of this.#results) if (!result.IsNote && near.has(`found-${result.Post.ID}`)) this.#context.request(result);
-    }, { root, rootMargin: "400px" });
-    this.#draw = () => {
-      draw();
-      this.#nearView.disconnect();
-      if (!this.#finder.busy) for (const link of this.#links) this.#nearView.observe(link);
-    };
+    this.#draw = draw;
     const redraw = () => this.#isShown && this.#draw();
     this.#finder = Object.assign(new Finder(app, redraw), { findsPeople: false });
-    this.#context = new Context(app.chat, soon(redraw));
     root.addEventListener("scroll", () => this.#isShown && (this.#top = root.scrollTop));
     for (const topic of ["rooms", "people"]) app.store.on(topic, soon(redraw));
-    this.#followChanges();
+    followChanges(app, this.#finder);
+    this.#followSession();
   }
 
   enter() {
@@ -87,7 +71,7 @@ export class SearchPage {
 
   view() {
     if (!this.#isShown) return null;
-    const [results, query, { busy, problem, next }] = [this.#results, this.#query, this.#finder];
+    const [query, { results, busy, next }, problem] = [this.#query, this.#finder, this.#problem];
     const change = (/** @type {Partial<Query>} */ changed) => this.#change(changed);
     const command = asCommand(query.text);
     return html`<div @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}>
@@ -102,12 +86,12 @@ export class SearchPage {
       <div class="filters">
         <p class="note ${problem && "bad"}" id="search-status" role="status">${this.#status}</p>
         ${command && html`<button type="button" @click=${() => change({ text: command })}>${t("Search for {query}", { query: command })}</button>`}
-        ${problem && html`<button type="button" @click=${() => this.#retry()}>${t("Try again")}</button>`}
-        ${orderButton(query, change)}
+        ${problem && !this.#finder.isRefused && html`<button type="button" @click=${() => this.#retry()}>${t("Try again")}</button>`}
+        ${orderButton(this.#finder, change)}
       </div>
       ${suggestionView(this.#finder.corrected(query.text), (text) => this.#accept(text))}
       <ol id="search-results" aria-label=${t("Results")} aria-busy=${busy}>
-        ${keyed(results, (/** @type {Found} */ { Post }) => Post.ID, (/** @type {Found} */ result) => this.#resultView(result))}
+        ${keyed(results, rowKey, (/** @type {Found} */ row) => this.#rowView(row))}
       </ol>
       ${next !== null && problem && html`<p class="note bad">${problem}</p>`}
       <button id="search-more" type="button" ?hidden=${next === null} aria-disabled=${busy}
@@ -116,21 +100,9 @@ export class SearchPage {
     </div>`;
   }
 
-  /** Keeps the results in step with edits, deletions, rights and the login, also while the page is hidden. */
-  #followChanges() {
+  /** Follows the connection and the login, also while the page is hidden. */
+  #followSession() {
     const [{ store, chat }, finder] = [this.#app, this.#finder];
-    const dropRoom = (/** @type {string} */ room) => finder.drop((/** @type {Found} */ { RoomName }) => RoomName === room);
-    store.on("lost", dropRoom);
-    store.on("rights", (/** @type {string} */ room) => store.rooms.has(room) || dropRoom(room));
-    chat.on("deleted", (_, id) => {
-      this.#context.amend(id);
-      finder.drop((/** @type {Found} */ { Post }) => Post.ID === id);
-    });
-    chat.on("edited", (_, message) => {
-      this.#context.amend(message.ID, message);
-      if (this.#results.some(({ Post }) => Post.ID === message.ID)) finder.refresh();
-    });
-    store.on("note", (/** @type {string} */ room) => this.#results.some(({ RoomName, IsNote }) => IsNote && RoomName === room) && finder.refresh());
     chat.on("reset", () => this.#query === EMPTY || this.#change({}));
     store.on("connection", () => store.state === "live" && finder.problem && this.#retry());
     // The quick switcher may hand over a search while this page is shown.
@@ -140,29 +112,29 @@ export class SearchPage {
       if (account === store.account?.ID) return;
       [account, this.#query, this.#handover.room] = [store.account?.ID, EMPTY, ""];
       finder.ask("");
-      this.#context.clear();
     });
   }
 
-  /** @returns {Found[]} */
-  get #results() {
-    return this.#finder.results.filter(({ RoomName, Post, IsNote }) => IsNote || Post.ID > this.#expiredID(RoomName));
-  }
-
-  /** @param {string} room */
-  #expiredID(room) {
-    return this.#app.store.rooms.get(room)?.expiredID ?? 0;
-  }
-
+  /** The link to each row's best message. @returns {HTMLElement[]} */
   get #links() {
-    return [...(this.#app.find("search-results")?.querySelectorAll("a") ?? [])];
+    return [...(this.#app.find("search-results")?.querySelectorAll(/** @type {"a"} */ (".best")) ?? [])];
+  }
+
+  /** The server refuses a filter that is half typed, which is no mistake while the page offers to complete it. */
+  get #isChoosing() {
+    return this.#finder.isRefused && offersFor(this.#app.store, this.#query.text).length > 0;
+  }
+
+  get #problem() {
+    return this.#isChoosing ? "" : this.#finder.problem;
   }
 
   get #status() {
-    const [{ length }, { busy, problem, next }] = [this.#results, this.#finder];
+    const { results, busy, problem, next } = this.#finder;
+    if (this.#isChoosing) return t("Choose a filter.");
     if (busy || problem) return busy ? t("Searching…") : problem;
-    if (!length) return textOf(this.#query).trim() && (next ? t("Nothing found so far.") : t("Nothing found."));
-    return resultCount(length, next);
+    if (!results.length) return textOf(this.#query).trim() && (next ? t("Nothing found so far.") : t("Nothing found."));
+    return resultCount(this.#finder);
   }
 
   /** Begins a new search. @param {Partial<Query>} change */
@@ -170,7 +142,6 @@ export class SearchPage {
     this.#query = { ...this.#query, ...change };
     this.#top = this.#handover.openedID = 0;
     keep(this.#app.store, this.#query);
-    this.#context.clear();
     this.#finder.order = this.#query.order;
     this.#finder.ask(textOf(this.#query));
     if (!isTyping) this.#finder.finish();
@@ -189,7 +160,7 @@ export class SearchPage {
   }
 
   async #more() {
-    const [{ length }, loading] = [this.#results, this.#finder.more()];
+    const [{ length }, loading] = [this.#finder.results, this.#finder.more()];
     this.#draw();
     await loading;
     if (document.activeElement?.matches("#search-more, body")) this.#links[length]?.focus();
@@ -199,7 +170,8 @@ export class SearchPage {
   #onKey(event) {
     const { find } = this.#app;
     const stops = [find("search-text"), ...this.#links];
-    const at = stops.indexOf(/** @type {HTMLElement} */ (event.target));
+    const target = /** @type {HTMLElement} */ (event.target);
+    const at = stops.indexOf(target.closest("li")?.querySelector(".best") ?? target);
     if (at < 0 || isComposed(event)) return;
     if (event.key === "Enter" && at === 0) {
       const offer = find("search-offers").querySelector("button");
@@ -212,26 +184,13 @@ export class SearchPage {
     }
   }
 
-  /** @param {Found} result */
-  #resultView(result) {
-    const { RoomName, Post: { ID }, IsNote } = result;
-    const around = IsNote ? NO_NEIGHBOURS : this.#context.of(ID);
-    const [before, after] = (around ?? []).map((each) => (each && each.ID > this.#expiredID(RoomName) ? each : undefined));
-    // A line that is still being read keeps its space, so that the results do not move.
-    const line = (/** @type {typeof before} */ message) => html`<p class="around" ?hidden=${around && !message}>
-      ${message && html`${guestTag(message)}<b>${authorView(message)}</b> <bdi>${excerpt(/** @type {any} */ (message), CONTEXT_LENGTH)}</bdi>`}</p>`;
-    const open = (/** @type {MouseEvent} */ event) => {
-      Object.assign(this.#handover, { openedID: ID, room: RoomName, count: this.#results.length });
-      this.#top = this.#app.find("search-page").scrollTop;
-      if (!IsNote || event.ctrlKey || event.metaKey || event.shiftKey) return;
-      event.preventDefault(); // No address opens the view beside a room.
-      messageOption(this.#app, result).run();
+  /** @param {Found} row */
+  #rowView(row) {
+    const { store: { rooms, titleChanges }, find } = this.#app;
+    const leaving = (/** @type {number} */ openedID) => {
+      Object.assign(this.#handover, { openedID, room: row.RoomName, count: this.#finder.results.length });
+      this.#top = find("search-page").scrollTop;
     };
-    const { rooms, titleChanges } = this.#app.store;
-    return memo([result, around, before, after, people.revision, titleChanges, rooms.has(RoomName)], () => html`<li>
-      ${line(before)}
-      <a class="result" id="found-${ID}" href=${permalink(RoomName, IsNote ? 0 : ID)} @click=${open}>${messageOption(this.#app, result).view}</a>
-      ${line(after)}
-    </li>`);
+    return memo([row, people.revision, titleChanges, rooms.has(row.RoomName)], () => rowView(this.#app, row, leaving));
   }
 }

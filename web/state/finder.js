@@ -3,6 +3,7 @@
 import { cleanName } from "../text/names.js";
 import { withOtherForms } from "../text/word-forms.js";
 import { errorText } from "../text/words.js";
+import { allLackOneWord, extended, hasWords } from "./found-rows.js";
 import { findPeople } from "./lookups.js";
 
 export const MENTIONS = "mentions:me";
@@ -11,6 +12,7 @@ export const HERE = "in:."; // the open direct room, whose name is random. No ro
 const PAUSE_MS = 200;
 const PAGE = 20;
 const PEOPLE_MAX = 5;
+const CURSORS = { relevance: "cursor", newest: "before", oldest: "after" };
 
 // The last word may be unfinished, unless it is quoted, excluded or a filter.
 export function asQuery(text) {
@@ -20,11 +22,12 @@ export function asQuery(text) {
 
 export class Finder {
   people = []; // names
-  results = []; // { RoomName, Post, Marks, IsNote }
+  results = []; // see found-rows.js
   next = null; // where more results begin
   problem = "";
+  isRefused = false; // the problem lies in the text, so trying again does not help
   busy = false;
-  order = "newest"; // or "oldest"
+  order = "relevance"; // or "newest" or "oldest"
   findsPeople = true;
   #app;
   #changed;
@@ -33,6 +36,8 @@ export class Finder {
   #turn = 0; // rises with each text, which makes answers under way stale
   #work = null;
   #correct = null;
+  #missed = []; // the amendments that the answer under way may not have
+  #isNodeOld = false;
   widened = ""; // the search for other forms of the words, if the results are its
 
   constructor(app, changed) {
@@ -40,26 +45,39 @@ export class Finder {
     this.#changed = changed;
   }
 
+  // Filters alone give nothing to rank by.
+  get canRank() {
+    return !this.#isNodeOld && (!this.#text.trim() || hasWords(this.#text));
+  }
+
+  get usedOrder() {
+    return this.order === "relevance" && !this.canRank ? "newest" : this.order;
+  }
+
+  get isRanked() {
+    return this.usedOrder === "relevance";
+  }
+
   // What was found stays until there is an answer, so that the list does not flicker.
   ask(text) {
     clearTimeout(this.#timer);
     this.#turn += 1;
-    [this.#text, this.#work, this.#correct] = [text, null, null];
-    Object.assign(this, { busy: text.trim() !== "", next: null, problem: "", widened: "" });
+    [this.#text, this.#work, this.#correct, this.#isNodeOld] = [text, null, null, false];
+    Object.assign(this, { busy: text.trim() !== "", next: null, problem: "", isRefused: false, widened: "" });
     if (this.busy) this.#timer = setTimeout(() => this.finish(), PAUSE_MS);
     else Object.assign(this, { people: [], results: [] });
   }
 
   // Skips the pause. Resolves when the answer is there.
   finish() {
-    if (this.busy) this.#work ??= this.#load(this.#findPeople(), []);
+    if (this.busy) this.#work ??= this.#load(this.#findPeople());
     return this.#work;
   }
 
   more() {
     if (this.busy || this.next === null) return null;
     this.busy = true;
-    return (this.#work = this.#load(this.people, this.results, { before: this.next }));
+    return (this.#work = this.#load(this.people, { before: this.next }));
   }
 
   // Asks again for as many results as there are. They stay until the answer is there.
@@ -67,31 +85,42 @@ export class Finder {
     clearTimeout(this.#timer);
     this.#turn += 1;
     this.busy = true;
-    return (this.#work = this.#load(this.people, [], { count: this.results.length }));
+    return (this.#work = this.#load(this.#findPeople(), { count: this.results.length }));
   }
 
-  // The typed text without its typos, if nothing was found and there is a suggestion.
+  // The typed text without its typos, if a word was not found and there is a suggestion.
   corrected(text) {
     return this.#correct?.(text);
   }
 
   drop(isGone) {
-    this.results = this.results.filter((result) => !isGone(result));
+    this.amend((result) => (isGone(result) ? null : result));
+  }
+
+  // `change` returns a result as it is now, or null if it is gone.
+  amend(change) {
+    if (this.busy) this.#missed.push(change);
+    const amended = this.results.map(change);
+    if (amended.every((result, n) => result === this.results[n])) return;
+    this.results = amended.filter((result) => result !== null);
     this.#changed();
   }
 
-  async #load(asked, earlier, { before = null, count = 0 } = {}) {
+  async #load(asked, { before = null, count = 0 } = {}) {
     const turn = this.#turn;
-    this.#correct = null;
+    [this.#correct, this.#missed] = [null, []];
     const page = this.#widening(before, count);
-    const failed = (problem) => ({ results: count ? this.results : [], next: this.next, problem: errorText(problem) });
-    const [people, { results, next, problem = "", widened = this.widened }] = await Promise.all([asked, page.catch(failed)]);
+    const failed = (problem) =>
+      ({ results: count ? this.results : [], next: this.next, problem: errorText(problem), isRefused: problem.code === "invalid_search" });
+    const [people, { results, next, problem = "", isRefused = false, widened = this.widened }] = await Promise.all([asked, page.catch(failed)]);
     if (turn !== this.#turn) return;
-    Object.assign(this, { people, results: [...earlier, ...results], next, problem, widened, busy: false });
+    const current = this.#missed.reduce((rows, change) => rows.map(change).filter((row) => row !== null), results);
+    Object.assign(this, { people, results: extended(before ? this.results : [], current), next, problem, isRefused, widened, busy: false });
     for (const { RoomName } of results) this.#app.store.changed("shown", RoomName);
     this.#changed();
-    // "Nothing found" stays true if no suggestion can be had.
-    if (!this.results.length && !next && !problem && /(^|[\s*])[\p{L}\p{M}]{4,}([\s*]|$)/u.test(this.#text)) this.#suggest().catch(() => {});
+    const mayHaveTypo = (this.results.length || !next) && allLackOneWord(this.results) && /(^|[\s*])[\p{L}\p{M}]{4,}([\s*]|$)/u.test(this.#text);
+    // What was found stays true if no suggestion can be had.
+    if (mayHaveTypo && !problem) this.#suggest().catch(() => {});
   }
 
   async #widening(before, count) {
@@ -104,7 +133,7 @@ export class Finder {
 
   async #suggest() {
     const turn = this.#turn;
-    const { results } = await this.#pages(this.#text, null, PAGE, "fuzzy");
+    const { results } = await this.#pages(this.#text, null, PAGE, { match: "fuzzy", order: "newest" });
     if (!results.length) return;
     const { corrector } = await import("../text/suggestion.js");
     if (turn !== this.#turn) return;
@@ -113,19 +142,29 @@ export class Finder {
   }
 
   // One page, and further ones until there are `count` results.
-  async #pages(text, before, count, match = "similar") {
-    const { store, chat } = this.#app;
+  async #pages(text, before, count, options = {}) {
     const turn = this.#turn;
-    const query = asQuery(text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
+    const query = asQuery(text).split(" ").map((term) => (term === HERE ? `in:${this.#app.store.room}` : term)).join(" ");
     const found = { results: [], next: before };
     do {
-      const options = { limit: PAGE, ...(this.order === "oldest" ? { order: "oldest", after: found.next } : { before: found.next }) };
-      const list = query === SAVED ? chat.saved(options) : query === MENTIONS && chat.mentions(options);
-      const { results, next } = await (list || chat.search(query, { ...options, match, notes: true }));
-      found.results.push(...results);
-      found.next = next;
+      const { results, next } = await this.#page(query, found.next, options);
+      Object.assign(found, { results: extended(found.results, results), next });
     } while (found.next && found.results.length < count && turn === this.#turn);
     return found;
+  }
+
+  async #page(query, cursor, { match = "similar", order = this.usedOrder }) {
+    const [{ chat }, turn] = [this.#app, this.#turn];
+    const options = { limit: PAGE, ...(order !== "newest" && { order }), [CURSORS[order]]: cursor };
+    const list = query === SAVED ? chat.saved(options) : query === MENTIONS && chat.mentions(options);
+    try {
+      return await (list || chat.search(query, { ...options, match, notes: true }));
+    } catch (problem) {
+      // Nodes of 0.6.0 cannot rank, and the page may turn to one during an upgrade.
+      if (order !== "relevance" || problem.code !== "invalid_query" || cursor || turn !== this.#turn) throw problem;
+      this.#isNodeOld = true;
+      return this.#page(query, null, { match });
+    }
   }
 
   async #findPeople() {

@@ -35,8 +35,8 @@ export function snippet({ Post, Marks = [] }) {
   // A match in a link's address is only in the source.
   const letters = lettersOf(plain.split(EDGE).length === 2 * Marks.length + 1 ? plain : source.join(""));
   const first = Math.max(0, letters.findIndex(({ marked }) => marked));
-  let from = Math.max(0, first - BEFORE);
   const lineStart = letters.slice(0, first).findLastIndex(({ text }) => text === "\n") + 1;
+  let from = lineStart || letters.length > LENGTH ? Math.max(0, first - BEFORE) : 0;
   if (lineStart && first - lineStart <= 2 * BEFORE) from = lineStart;
   else if (from) from += letters.slice(from, first).findIndex(({ text }) => text === " ") + 1;
   let lines = 1;
