@@ -19,9 +19,12 @@ export const searchQuery = (q, page) => ({
 
 export async function resultPage(response, order = "") {
   const [link, results] = [response.headers.get("Link") ?? "", await response.json()];
-  if (order === "relevance") return { results, next: /[?&]cursor=([\w-]+)/.exec(link)?.[1] ?? null };
   const next = (order === "oldest" ? /[?&]after=(\d+)/ : /[?&]before=(\d+)/).exec(link);
   return { results, next: next && Number(next[1]) };
+}
+
+export async function rankedPage(response) {
+  return { results: await response.json(), next: /[?&]cursor=([\w-]+)/.exec(response.headers.get("Link") ?? "")?.[1] ?? null };
 }
 
 // A result's text as [{ text, marked }]. Marks count code points, which JavaScript's strings do not.

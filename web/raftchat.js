@@ -20,7 +20,7 @@ import { NodeNames } from "./raftchat-names.js";
 import { PageToken } from "./raftchat-page-token.js";
 import { MemoryOutbox, Posts } from "./raftchat-posts.js";
 import { ask, backoffMs, Problem, randomKey, requestURL, warnOfDroppedFields } from "./raftchat-request.js";
-import { markedParts, pageQuery, resultPage, searchQuery } from "./raftchat-search.js";
+import { markedParts, pageQuery, rankedPage, resultPage, searchQuery } from "./raftchat-search.js";
 import { Nodes, Stream } from "./raftchat-stream.js";
 
 export { backoffMs, markedParts, MemoryOutbox, Problem };
@@ -326,7 +326,8 @@ export class RaftChat extends Calls {
   // order: "relevance" gives a row for each conversation, the best first. Then pass `next` as `cursor`.
   // match: "similar" also finds other forms of the words, and "fuzzy" typos too.
   async search(q, page = {}) {
-    return resultPage(await this.#open("search", searchQuery(q, page)), page.order);
+    const response = await this.#open("search", searchQuery(q, page));
+    return page.order === "relevance" ? rankedPage(response) : resultPage(response, page.order);
   }
 
   // Like `search`, for the messages that mention the account.
