@@ -19,6 +19,11 @@ from raftchat.search._runs import STEP_RECORDS
 
 cdef size_t STEP = STEP_RECORDS
 cdef size_t ALIGNMENT_BYTES = 8
+cdef size_t LINE_BYTES = 64
+cdef size_t FETCHED_BYTES = 192         # for each record, a guess of its size
+
+cdef extern from * nogil:
+    void prefetch "__builtin_prefetch"(const void *place)
 
 
 @cython.final
@@ -94,6 +99,22 @@ cdef class Records:
         if fault != FINE:
             raise CorruptLog(self.path, offset, reason_of(fault))
         return offset, index
+
+
+cdef size_t next_candidate(const uint8_t *bits, size_t below) noexcept:
+    """Return the highest candidate below a record's number, + 1. It is 0 if there is none."""
+    while below > 0 and not bits[(below - 1) // 8] >> ((below - 1) % 8) & 1:
+        below -= 1 if bits[(below - 1) // 8] else (below - 1) % 8 + 1
+    return below
+
+
+cdef void fetch_ahead(Records records, const uint32_t *offsets, size_t number) noexcept:
+    """Let the cache misses on the way to a record overlap. Otherwise each header would wait for the one before."""
+    cdef size_t offset = <size_t>offsets[number // STEP] << 3
+    cdef size_t stop = min(records.size, offset + (number % STEP + 1) * FETCHED_BYTES)
+    while offset < stop:
+        prefetch(records.data + offset)
+        offset += LINE_BYTES
 
 
 cdef list conditions_of(clauses):
@@ -175,19 +196,20 @@ cdef class Matcher:
         cdef const uint32_t *offsets = <const uint32_t *>PyBytes_AS_STRING(steps)
         cdef const uint8_t *bits = candidates
         cdef const Record *record
-        cdef size_t offset
+        cdef size_t offset, number
         if below > <size_t>len(candidates) * 8 or below > len(steps) // sizeof(uint32_t) * STEP:
             raise ValueError("the run has fewer records")
         hits = []
+        below = next_candidate(bits, below)
         while below > 0 and size_bytes > 0:
-            below -= 1
-            if bits[below // 8] == 0:
-                below -= below % 8
-            elif bits[below // 8] >> (below % 8) & 1:
-                offset = <size_t>offsets[below // STEP] << 3
-                for _ in range(below % STEP):
-                    offset += record_size(records.at(offset, False))
-                record = records.at(offset, True)
-                self.examine(record, hits)
-                size_bytes -= record_size(record)
+            number = below - 1
+            below = next_candidate(bits, number)
+            if below:
+                fetch_ahead(records, offsets, below - 1)
+            offset = <size_t>offsets[number // STEP] << 3
+            for _ in range(number % STEP):
+                offset += record_size(records.at(offset, False))
+            record = records.at(offset, True)
+            self.examine(record, hits)
+            size_bytes -= record_size(record)
         return hits, below

@@ -1,6 +1,6 @@
 """Counts the words of a query in records. A set of words has a bit for each."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from typing import Final, final
 
 from raftchat.search._match import Matcher
@@ -37,7 +37,7 @@ class Passage:
 class Quotas:
     """Limits how much text is taken for each of some sets of words. A short message uses 1, and a long one more."""
 
-    def __init__(self, lanes: Collection[int], quota: int) -> None: ...
+    def __init__(self, quotas: dict[int, int]) -> None: ...
     def open(self) -> list[int]:
         """Return the sets that have not used up their quota."""
 

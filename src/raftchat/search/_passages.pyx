@@ -14,7 +14,7 @@ from raftchat.log.record cimport (
     FINE, HEADER_BYTES, KIND_EDIT_, KIND_POST_, HashFunction, Record, hash_function, sizes_fault
 )
 from raftchat.search._match cimport Matcher, conditions_of
-from raftchat.search._terms cimport memmem, read_terms
+from raftchat.search._terms cimport read_terms
 
 from raftchat.search.variants import JUDGED_MAX
 
@@ -48,10 +48,10 @@ cdef class Quotas:
     cdef Py_ssize_t left[LANES_MAX]
     cdef int count
 
-    def __init__(self, lanes, Py_ssize_t quota):
-        if len(lanes) > LANES_MAX:
+    def __init__(self, dict quotas not None):
+        if len(quotas) > LANES_MAX:
             raise ValueError("too many sets of words")
-        for lane in lanes:
+        for lane, quota in quotas.items():
             self.lanes[self.count], self.left[self.count] = lane, quota
             self.count += 1
 
@@ -87,6 +87,7 @@ cdef class WordCounter(Matcher):
     cdef dict floors
     cdef Quotas quotas
     cdef Passage passage                # the next to be filled
+    cdef const char *author_term        # in the terms that were read last
     cdef Needle *needles
     cdef uint32_t needle_count
     cdef uint32_t *first_needles        # by two bytes: the first needle that begins with them, + 1
@@ -98,7 +99,7 @@ cdef class WordCounter(Matcher):
             raise ValueError("too many words")
         Matcher.__init__(self, filters, 0, 0)
         self.with_words, self.words, self.exclusions, self.judges = True, list(words), conditions_of(exclusions), []
-        self.floors, self.quotas = {}, Quotas((), 0)
+        self.floors, self.quotas = {}, Quotas({})
         count = sum([len(word.patterns) + sum([len(each.needles) for each in word.variants]) for word in self.words])
         self.needles = <Needle *>calloc(count + 1, sizeof(Needle))
         self.first_needles = <uint32_t *>calloc(1 << 16, sizeof(uint32_t))
@@ -134,8 +135,9 @@ cdef class WordCounter(Matcher):
     def read(self, bytes record not None, uint64_t entry, uint64_t id, uint64_t time_ms):
         if sizes_fault(<const Record *>PyBytes_AS_STRING(record), len(record)) != FINE:
             raise ValueError("not a record")
-        self.count_words(<const Record *>PyBytes_AS_STRING(record))
-        cdef Passage passage = self.finish(<const Record *>PyBytes_AS_STRING(record))
+        cdef const Record *given = <const Record *>PyBytes_AS_STRING(record)
+        self.count_words(given)
+        cdef Passage passage = self.finish(given, record[HEADER_BYTES:HEADER_BYTES + given.key_size])
         passage.entry, passage.id, passage.time_ms = entry, id, time_ms
         return passage
 
@@ -143,21 +145,21 @@ cdef class WordCounter(Matcher):
         cdef bint is_post = record.kind == KIND_POST_ and self.first_id <= record.index <= self.last_id
         if not (record.kind == KIND_FILE_TEXT_ if self.of_files else is_post or record.kind == KIND_EDIT_):
             return 0
-        floor = self.floors.get((<const char *>record + HEADER_BYTES)[:record.key_size])
+        key = (<const char *>record + HEADER_BYTES)[:record.key_size]
+        floor = self.floors.get(key)
         if floor is not None and record.index >= <uint64_t>floor:
             self.count_words(record)
             if self.quotas.wants(self.passage.words):
-                passage = self.finish(record)
+                passage = self.finish(record, key)
                 if passage.counts and not passage.is_excluded:
                     hits.append(passage)
         return 0
 
-    cdef Passage finish(self, const Record *record):
+    cdef Passage finish(self, const Record *record, bytes key):
         """Complete the passage whose words were just counted, and hand it over."""
         cdef Passage passage = self.passage
         self.passage = None
-        passage.key = (<const char *>record + HEADER_BYTES)[:record.key_size]
-        passage.entry, passage.time_ms = record.index, record.time_ms
+        passage.key, passage.entry, passage.time_ms = key, record.index, record.time_ms
         passage.id = record.index if record.kind == KIND_POST_ else 0
         passage.author = self.author()
         passage.is_file = record.kind == KIND_FILE_TEXT_
@@ -167,7 +169,7 @@ cdef class WordCounter(Matcher):
 
     cdef uint64_t author(self) noexcept:
         cdef const char *end = self.terms.data + self.terms.size
-        cdef const char *start = <const char *>memmem(self.terms.data, self.terms.size, b" :u", 3)
+        cdef const char *start = self.author_term
         return 0 if start == NULL else hash_of(start, <const char *>memchr(start + 1, c' ', end - start - 1) - start)
 
     cdef int count_words(self, const Record *record) except -1:
@@ -181,18 +183,24 @@ cdef class WordCounter(Matcher):
         cdef uint32_t place = 0
         cdef uint16_t pair
         cdef bint is_space
-        self.passage.thread = 0
+        self.passage.thread, self.author_term = 0, NULL
         memset(self.judged, 0, len(self.words) * sizeof(Py_ssize_t))
         for at in range(self.terms.size - 1):
             memcpy(&pair, terms + at, 2)
             is_space = terms[at] == c' '
             place += is_space & (terms[at + 1] != c':')
-            if pair == c' ' | c':' << 8 and terms[at + 2] == c't' and c'0' <= terms[at + 3] <= c'9':
-                self.passage.thread = strtoull(terms + at + 3, NULL, 10)
+            if pair == c' ' | c':' << 8:
+                self.note_field(terms + at)
             if first_needles[pair]:
                 self.try_needles(first_needles[pair], at, place)
         self.passage.length = place
         return 0
+
+    cdef inline void note_field(self, const char *term) noexcept:
+        if term[2] == c'u':
+            self.author_term = term
+        elif term[2] == c't' and c'0' <= term[3] <= c'9':
+            self.passage.thread = strtoull(term + 3, NULL, 10)
 
     cdef int try_needles(self, uint32_t number, size_t at, uint32_t place) except -1:
         cdef const Needle *needle

@@ -1,18 +1,12 @@
 """Scores conversations by the words in their passages. A set of words has a bit for each."""
 
-from collections.abc import Iterable, Sequence
-from typing import final
+from collections.abc import Sequence
+from typing import Final, final
 
 from raftchat.search._passages import Passage
 
-def by_conversation(passages: list[Passage]) -> dict[int, list[Passage]]:
-    """Group passages by the ID of their conversation's first message."""
-
 def words_in(passages: list[Passage]) -> int:
     """Return the set of words in those passages that count."""
-
-def frequencies(conversations: dict[int, list[Passage]]) -> list[int]:
-    """Return for each possible word how many of the conversations have it."""
 
 @final
 class Scorer:
@@ -23,5 +17,22 @@ class Scorer:
     def score(self, passages: list[Passage], replies: int) -> float:
         """Score one conversation. It is 0 without any word."""
 
-    def candidates(self, conversations: Iterable[tuple[int, list[Passage]]], required: int) -> list[tuple[float, int]]:
-        """Return the negated score and ID of the conversations with the `required` words, which sort best first."""
+@final
+class Conversations:
+    """Passages, grouped by conversation. Thousands of conversations need no Python object each."""
+
+    newest_id: Final[int]
+    newest_ms: Final[int]
+    keys: Final[set[bytes]]
+    """Of their rooms."""
+
+    def __init__(self, passages: list[Passage]) -> None: ...
+    def __len__(self) -> int: ...
+    def frequencies(self) -> list[int]:
+        """Return for each possible word how many of the conversations have it."""
+
+    def of(self, root: int) -> list[Passage]:
+        """Return the passages of the conversation whose first message has this ID. Raises KeyError."""
+
+    def ordered(self, scorer: Scorer, required: int) -> list[int]:
+        """Return the IDs of the conversations with the `required` words: the best first, and of equals the newest."""

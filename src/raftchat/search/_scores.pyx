@@ -1,12 +1,13 @@
 """Scores conversations by the words in their passages: BM25F, with the first message and the replies as its fields.
 
 The constants above `REPLIES` were chosen with `bench/bench_relevance.py`. Its threads have no rooms, files or
-reactions, and all have ten replies, so the others are estimates. `_scores.pyi` describes the functions.
+reactions, and all have ten replies, so the others are estimates. `_scores.pyi` describes the classes.
 """
 
 cimport cython
 from libc.math cimport exp2, pow
 from libc.stdint cimport uint64_t
+from libc.stdlib cimport free, malloc, qsort
 from libc.string cimport memset
 
 from raftchat.search._passages cimport WORDS_MAX, Passage
@@ -30,17 +31,13 @@ cdef double FRESH = 0.15
 cdef double HALF_LIFE_MS = 90 * 24 * 3600 * 1000.0
 
 
-def by_conversation(list passages not None):
-    cdef Passage passage
-    cdef dict found = {}
-    for passage in passages:
-        root = passage.thread or passage.id
-        known = found.get(root)
-        if known is None:
-            found[root] = [passage]
-        else:
-            (<list>known).append(passage)
-    return found
+cdef struct Place:
+    uint64_t root
+    Py_ssize_t number                   # of a passage
+
+cdef struct Candidate:
+    double score
+    uint64_t root
 
 
 cpdef uint64_t words_in(list passages) except? 0:
@@ -50,18 +47,6 @@ cpdef uint64_t words_in(list passages) except? 0:
         if passage.counts:
             words |= passage.words
     return words
-
-
-def frequencies(dict conversations not None):
-    cdef Py_ssize_t counts[WORDS_MAX]
-    cdef uint64_t left
-    memset(counts, 0, sizeof(counts))
-    for passages in conversations.values():
-        left = words_in(passages)
-        while left:
-            counts[trailing_zeros(left)] += 1
-            left &= left - 1
-    return counts
 
 
 cdef inline double saturated(double count) noexcept:
@@ -84,6 +69,7 @@ cdef void add_occurrences(Passage passage, double factor, double usual_words, do
 cdef class Scorer:
     cdef double weights[WORDS_MAX]
     cdef double total
+    cdef size_t words
     cdef uint64_t newest_ms
     cdef frozenset own_rooms
 
@@ -92,7 +78,7 @@ cdef class Scorer:
             raise ValueError("too many words")
         for word, weight in enumerate(weights):
             self.weights[word] = weight
-        self.total, self.newest_ms, self.own_rooms = sum(weights), newest_ms, own_rooms
+        self.words, self.total, self.newest_ms, self.own_rooms = len(weights), sum(weights), newest_ms, own_rooms
 
     cpdef double weight_of(self, uint64_t words) noexcept:
         cdef double weight = 0
@@ -108,8 +94,8 @@ cdef class Scorer:
         cdef uint64_t words = words_in(passages), left = words, near = 0
         cdef Passage passage
         cdef int word
-        memset(first, 0, sizeof(first))
-        memset(others, 0, sizeof(others))
+        memset(first, 0, self.words * sizeof(double))
+        memset(others, 0, self.words * sizeof(double))
         for passage in passages:
             if not passage.counts:
                 continue
@@ -139,10 +125,92 @@ cdef class Scorer:
         cdef double freshness = exp2(min(0.0, <double>time_ms - <double>self.newest_ms) / HALF_LIFE_MS)
         return self.of_text(passages, replies) * (1 + FRESH * freshness + OWN_ROOM * (passage.key in self.own_rooms))
 
-    def candidates(self, conversations, uint64_t required):
-        cdef list passages
-        return [
-            (-self.score(passages, len(passages) - 1), -root)
-            for root, passages in conversations
-            if not required & ~words_in(passages)
-        ]
+
+cdef int by_root(const void *one, const void *other) noexcept nogil:
+    cdef const Place *left = <const Place *>one
+    cdef const Place *right = <const Place *>other
+    return (left.root > right.root) - (left.root < right.root) if left.root != right.root else left.number - right.number
+
+
+cdef int best_first(const void *one, const void *other) noexcept nogil:
+    cdef const Candidate *left = <const Candidate *>one
+    cdef const Candidate *right = <const Candidate *>other
+    return 1 if (left.root < right.root if left.score == right.score else left.score < right.score) else -1
+
+
+@cython.final
+cdef class Conversations:
+    cdef list passages                  # those of a conversation follow each other
+    cdef Place *places
+    cdef Py_ssize_t count
+    cdef Py_ssize_t counts[WORDS_MAX]
+    cdef readonly uint64_t newest_id, newest_ms
+    cdef readonly set keys
+
+    def __init__(self, list passages not None):
+        cdef Passage passage
+        cdef Py_ssize_t at
+        self.keys, self.places = set(), <Place *>malloc((len(passages) + 1) * sizeof(Place))
+        if self.places == NULL:
+            raise MemoryError
+        for at, passage in enumerate(passages):
+            self.places[at] = Place(passage.thread or passage.id, at)
+            self.newest_id, self.newest_ms = max(self.newest_id, passage.id), max(self.newest_ms, passage.time_ms)
+            self.keys.add(passage.key)
+        qsort(self.places, len(passages), sizeof(Place), by_root)
+        self.passages = [passages[self.places[at].number] for at in range(len(passages))]
+        self.count_words()
+
+    def __dealloc__(self):
+        free(self.places)
+
+    cdef int count_words(self) except -1:
+        cdef Py_ssize_t at = 0
+        cdef uint64_t left
+        while at < len(self.passages):
+            passages = self.starting_at(at)
+            at += len(passages)
+            self.count += 1
+            left = words_in(passages)
+            while left:
+                self.counts[trailing_zeros(left)] += 1
+                left &= left - 1
+        return 0
+
+    cdef list starting_at(self, Py_ssize_t start):
+        cdef Py_ssize_t stop = start + 1
+        while stop < len(self.passages) and self.places[stop].root == self.places[start].root:
+            stop += 1
+        return self.passages[start:stop]
+
+    def __len__(self):
+        return self.count
+
+    def frequencies(self):
+        return self.counts
+
+    def of(self, uint64_t root):
+        cdef Py_ssize_t low = 0, high = len(self.passages), middle
+        while low < high:
+            middle = (low + high) // 2
+            low, high = (middle + 1, high) if self.places[middle].root < root else (low, middle)
+        if low == len(self.passages) or self.places[low].root != root:
+            raise KeyError(root)
+        return self.starting_at(low)
+
+    def ordered(self, Scorer scorer not None, uint64_t required):
+        cdef Candidate *candidates = <Candidate *>malloc((self.count + 1) * sizeof(Candidate))
+        cdef Py_ssize_t at = 0, count = 0
+        if candidates == NULL:
+            raise MemoryError
+        try:
+            while at < len(self.passages):
+                passages = self.starting_at(at)
+                if not required & ~words_in(passages):
+                    candidates[count] = Candidate(scorer.score(passages, len(passages) - 1), self.places[at].root)
+                    count += 1
+                at += len(passages)
+            qsort(candidates, count, sizeof(Candidate), best_first)
+            return [candidates[at].root for at in range(count)]
+        finally:
+            free(candidates)

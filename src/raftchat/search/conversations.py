@@ -5,8 +5,9 @@ A conversation is a thread with its first message, or a message without replies.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import batched, chain
 from typing import Protocol
 
 from raftchat.chat.entries import Entry
@@ -18,10 +19,14 @@ from raftchat.search.passage_search import PassageSearch
 
 SHOWN_MAX = 3
 _REPLIES_READ_MAX = 50
-"""Of a longer thread, only the first replies are read, and those that were collected."""
-_BYTES_READ_MAX = 64 * 1024
+"""Of a longer thread, only the first replies are scored, and those that were collected."""
+_WORDS_READ_MAX = 10_000
 _ANSWER_MIN_WORDS = 4
 """A shorter reply, such as "same here", is rarely an answer."""
+
+
+type RepliesOf = Callable[[bytes, int], Sequence[int]]
+"""Returns the IDs of a thread's live replies, ascending, by its room's key and its first message."""
 
 
 class PostReader(Reader, Protocol):
@@ -42,44 +47,65 @@ class Conversation:
 
 
 class ConversationReader:
-    def __init__(self, reader: PostReader, state: ChatState, search: PassageSearch) -> None:
+    """Everything raises the log's read errors."""
+
+    def __init__(self, reader: PostReader, state: ChatState, replies: RepliesOf, search: PassageSearch) -> None:
         """`search` counts the words, and applies the filters."""
         self._reader = reader
         self._state = state
+        self._replies = replies
         self._search = search
 
     def read(self, root: int, collected: list[Passage]) -> Conversation:
-        """Complete what was collected of a conversation, and replace what has changed since. Raises read errors."""
-        state, key = self._state, collected[0].key
-        if (room := state.room(key)) is None:
-            return Conversation(key, root, [], 0)
-        replies = state.conversation.replies(key, root) if root >= room.floor else ()
-        wanted = {root, *replies[:_REPLIES_READ_MAX], *(each.id for each in collected)}
-        versions = {id: id for id in sorted(wanted) if id >= room.floor}
-        for id, (entry, is_deleted) in state.changes.rows_among(key, list(versions)).items():
-            versions[id] = entry
-            if is_deleted:
-                del versions[id]
-        files = [
-            each for each in collected if each.is_file and each.id in versions and state.files.texts.at(each.entry)
-        ]
+        """Add a conversation's first messages to what was collected of it, and replace what has changed since."""
+        key, texts = collected[0].key, self._state.files.texts
+        replies = self._replies(key, root)
+        versions = self._versions(key, sorted({root, *replies[:_REPLIES_READ_MAX], *(each.id for each in collected)}))
+        files = [each for each in collected if each.is_file and each.id in versions and texts.at(each.entry)]
         passages = [each for each in collected if versions.get(each.id) == each.entry]
         for each in passages:
             del versions[each.id]
-        if versions:
-            passages += self._passages(key, versions)
+        left = _WORDS_READ_MAX
+        for passage in self._messages(key, versions) if versions else ():
+            passages.append(passage)
+            if (left := left - passage.length) <= 0:
+                break
         return Conversation(key, root, passages + files, len(replies))
 
-    def _passages(self, key: bytes, versions: dict[int, int]) -> Iterator[Passage]:
-        """Read messages, given as their IDs and the entries with their texts, up to a limit of size."""
+    def rest_of(self, conversation: Conversation) -> Iterator[Passage]:
+        """Yield the messages and files that `read` has left out. The state may change between two."""
+        key, known = conversation.key, {each.entry: each for each in conversation.passages}
+        ids = [conversation.root, *self._replies(key, conversation.root)]
+        for some in batched(ids, _REPLIES_READ_MAX, strict=False):
+            versions = self._versions(key, some)
+            unread = {id: version for id, version in versions.items() if version not in known}
+            for message in chain(filter(None, map(known.get, versions.values())), self._messages(key, unread)):
+                if message.id in unread:
+                    yield message
+                yield from self._files(message, known)
+
+    def _versions(self, key: bytes, ids: Sequence[int]) -> dict[int, int]:
+        """Return the entry with the text of each live message among these ascending IDs."""
+        room = self._state.room(key)
+        versions = {id: id for id in ids if room is not None and id >= room.floor}
+        for id, (entry, is_deleted) in self._state.changes.rows_among(key, list(versions)).items():
+            versions[id] = entry
+            if is_deleted:
+                del versions[id]
+        return versions
+
+    def _messages(self, key: bytes, versions: dict[int, int]) -> Iterator[Passage]:
         posts = {each.index: each for each in self._reader.posts(key, [id for id in versions if versions[id] == id])}
-        left_bytes = _BYTES_READ_MAX
         for id, version in versions.items():
             for entry in (posts[id],) if id in posts else self._reader.entries(version, version):
-                left_bytes -= len(entry.value)
                 yield self._search.read(id, entry)
-            if left_bytes <= 0:
-                return
+
+    def _files(self, message: Passage, known: Container[int]) -> Iterator[Passage]:
+        for text in self._state.files.texts.of_message(message.id):
+            for entry in () if text.entry in known else self._reader.entries(text.entry, text.entry):
+                file = self._search.read(message.id, entry)
+                file.counts = message.counts
+                yield file
 
     def reactions(self, passage: Passage) -> int:
         return self._state.conversation.count_reactions(passage.key, passage.id)

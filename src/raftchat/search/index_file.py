@@ -99,6 +99,9 @@ class IndexFile:
         self._read = read
         self._size_bytes = size_bytes
         self.discard = discard
+        self._looked_up: Run | None = None
+        self._directory = self._filters = b""
+        """Of that run. A ranking looks up one word after the other."""
 
     @classmethod
     def of_bytes(cls, data: bytes) -> IndexFile:
@@ -143,8 +146,10 @@ class IndexFile:
 
     def candidates(self, run: Run, clauses: Sequence[Clause]) -> int:
         """A set of bits: the run's records that may satisfy the clauses. Raises Damaged."""
-        directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
-        blocks_at = run.next_position - run.blocks_bytes
+        if run is not self._looked_up:
+            self._directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
+            self._looked_up, self._filters = run, b""
+        directory, blocks_at = self._directory, run.next_position - run.blocks_bytes
 
         def read(offset: int, size: int) -> bytes:
             return self._read(blocks_at + offset, size)
@@ -155,7 +160,7 @@ class IndexFile:
                 among = among and among & _runs.look_up(directory, read, run.records, term, False)
             return among & _runs.look_up(directory, read, run.records, prefix, True) if prefix and among else among
 
-        left, filters, wide = (1 << run.records) - 1, b"", 0
+        left, wide = (1 << run.records) - 1, 0
         for clause in clauses:
             if clause.variants and (wide := wide + 1) > _WIDE_CLAUSES_MAX:
                 continue
@@ -163,9 +168,9 @@ class IndexFile:
             for pattern in filter(_is_exact, clause.patterns) if clause.negated else clause.patterns:
                 found |= having(pattern, left)
             for variants in clause.variants:
-                if variants.looks_inside and not filters:
-                    filters = _runs.read_filters(directory, read)
-                found |= left & _runs.look_up_variants(directory, read, run.records, filters, variants)
+                if variants.looks_inside and not self._filters:
+                    self._filters = _runs.read_filters(directory, read)
+                found |= left & _runs.look_up_variants(directory, read, run.records, self._filters, variants)
             if clause.unless and found:
                 found ^= having(clause.unless, found)
             left = left ^ found if clause.negated else found
@@ -195,9 +200,11 @@ def open_index(segment: Mapped) -> Iterator[IndexFile]:
 
     def read(offset: int, size: int) -> bytes:
         try:
-            with reading(path):
-                return os.pread(fd, size, offset)
+            return os.pread(fd, size, offset)
         except OSError as error:
+            # Entering this for each read would cost more than the read.
+            with contextlib.suppress(OSError), reading(path):
+                raise
             raise Damaged(error.strerror) from error
 
     def discard() -> None:

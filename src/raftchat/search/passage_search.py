@@ -40,17 +40,14 @@ class PassageSearch(Search):
         floors: dict[bytes, int],
         *,
         before: int,
-        quota: int,
+        quotas: dict[int, int],
         index_of: Callable[[Mapped], AbstractContextManager[IndexFile]],
-        of_any_word: bool = True,
     ) -> None:
-        """`floors`: the first ID of each readable room. Without `of_any_word`, all messages share one quota."""
+        """`floors`: the first ID of each readable room. `quotas`: by set of words, as in `Quotas`."""
         super().__init__(reader, state, query, floors.__contains__, before=before, limit=1, index_of=index_of)
         self._words = words
         self._floors = floors
-        # A message with all words has a quota of its own, and so is still found after each of them has used up its own.
-        singles = [1 << place for place in range(len(words.words))]
-        self._quotas = Quotas({*singles, words.required or words.whole, words.whole} if of_any_word else {0}, quota)
+        self._quotas = Quotas(quotas)
         self._matcher = self.counter = WordCounter(words.words, words.filters, words.exclusions)
         self.counter.look_for(self._quotas, floors, self._first_id, self._before - 1, self._of_files)
         self._ids = range(max(1, self._first_id), self._before)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, date, datetime, time, tzinfo
 from itertools import islice
 from typing import NamedTuple
@@ -95,6 +95,8 @@ class Query:
     """All must hold too (`filters.passes`)."""
     typed: list[str] = field(default_factory=list)
     """The plain words, in the order of typing."""
+    text: str = ""
+    """All that was typed, with its repetitions."""
 
     @property
     def words(self) -> dict[str, list[Clause]]:
@@ -175,7 +177,7 @@ def parse(
         else:
             how = "similar" if match == "exact" and _has_open_start(bare) else match
             parser.plain_word(bare, how, across.get(words_of(bare), ()))
-    return parser.finish()
+    return replace(parser.finish(), text=text)
 
 
 def _without_open_quotation(text: str) -> str:

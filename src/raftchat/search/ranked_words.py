@@ -7,10 +7,14 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from raftchat.search._passages import WORDS_MAX
+from raftchat.search._terms import words_of
 from raftchat.search.query import Clause, Query
 
 PLAIN_WORDS_MAX = 32
-"""Each word is looked up in each run of the index. Of a longer question, the shortest words are left out."""
+"""Each word is looked up in each run of the index. Of a longer question, some short words are left out."""
+_OPENING_WORDS, _OPENING = 8, 1.5
+_REPEATS_MAX, _REPEATED = 4, 0.5
+"""The second is a power of the number of times that a word was typed."""
 _PIECE_MIN = 3
 """The letters that a part of a word such as `visa/permit` needs to count by itself."""
 
@@ -21,6 +25,8 @@ class RankedWords:
 
     words: list[Clause]
     """The plain ones in the order of typing, then the quoted ones, then the parts of long ones."""
+    emphasis: list[float]
+    """For each word, a factor of its weight. A question repeats what it is about, and mostly begins with it."""
     required: int
     """The quoted ones, which a conversation must have."""
     typed: dict[str, int]
@@ -36,13 +42,18 @@ class RankedWords:
         quoted = [each for each in strict if each.is_text and not each.negated][: WORDS_MAX - PLAIN_WORDS_MAX]
         exclusions = [each for each in strict if each.is_text and each.negated]
         # "The" and "the," are one word.
-        plain = _longest({each.patterns: each for clauses in query.words.values() for each in clauses}, PLAIN_WORDS_MAX)
+        text = words_of(query.text)
+        plain = _chosen(
+            {each.patterns: each for clauses in query.words.values() for each in clauses}, text, PLAIN_WORDS_MAX
+        )
         pieces = {
             each.patterns: each for word in plain.values() for each in _pieces(word) if each.patterns not in plain
         }
         bits = {patterns: 1 << place for place, patterns in enumerate(plain)}
+        words = [*plain.values(), *quoted, *_chosen(pieces, text, PLAIN_WORDS_MAX - len(plain)).values()]
         return cls(
-            [*plain.values(), *quoted, *_longest(pieces, PLAIN_WORDS_MAX - len(plain)).values()],
+            words,
+            [_emphasis(each, text) for each in words],
             (1 << len(quoted)) - 1 << len(plain),
             {word: sum({bits.get(each.patterns, 0) for each in clauses}) for word, clauses in query.words.items()},
             [each for each in strict if each not in quoted and each not in exclusions],
@@ -62,8 +73,16 @@ class RankedWords:
 type _ByPatterns = dict[tuple[bytes, ...], Clause]
 
 
-def _longest(words: _ByPatterns, count: int) -> _ByPatterns:
-    kept = set(sorted(words, key=lambda patterns: -len(patterns[0]))[:count])
+def _emphasis(word: Clause, text: bytes) -> float:
+    """`text`: the folded words of the query."""
+    pattern = word.patterns[0]
+    is_opening = text.count(b" ", 0, max(0, text.find(pattern))) < _OPENING_WORDS
+    return float(min(max(1, text.count(pattern)), _REPEATS_MAX) ** _REPEATED) * (_OPENING if is_opening else 1)
+
+
+def _chosen(words: _ByPatterns, text: bytes, count: int) -> _ByPatterns:
+    """Return the words that probably tell most: the long and the emphasised ones."""
+    kept = set(sorted(words, key=lambda each: -len(each[0]) * _emphasis(words[each], text))[:count])
     return {patterns: word for patterns, word in words.items() if patterns in kept}
 
 

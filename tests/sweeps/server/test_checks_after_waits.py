@@ -334,6 +334,7 @@ def test_a_demoted_administrator_does_not_change_pushes(scene: Scene) -> None:
         (Wait.READ_QUEUE, "/rooms?details=true", NAME),
         (Wait.READ_QUEUE, "/me/rooms", NAME),
         (Wait.READ_QUEUE, "/search?q=between", NAME),
+        (Wait.READ_QUEUE, "/search?q=between&order=relevance", NAME),
         (Wait.READ_QUEUE, "/me/inbox", NAME),
         (Wait.READ_QUEUE, "/me/inbox/rooms", NAME),
         (Wait.TIME_SLICE, f"/me/threads/{NAME}?ids=ID", "Following"),
@@ -351,9 +352,10 @@ def test_a_read_shows_nothing_of_a_room_that_was_left(scene: Scene, wait: Wait, 
     assert shown not in answer.text
 
 
-def test_a_search_shows_no_message_that_was_deleted_after_it_was_found(scene: Scene) -> None:
+@pytest.mark.parametrize("order", ["newest", "relevance"])
+def test_a_search_shows_no_message_that_was_deleted_after_it_was_found(scene: Scene, order: str) -> None:
     with during(scene.worker, Wait.READ_QUEUE, delete_message(NAME.encode(), scene.own, scene.account("yan"))):
-        found = scene.send("yan", f"GET /search?q=between+in:{NAME}").json()
+        found = scene.send("yan", f"GET /search?q=between+in:{NAME}&order={order}").json()
     assert [row["Post"]["ID"] for row in found] == [scene.message]
 
 

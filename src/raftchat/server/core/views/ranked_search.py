@@ -115,6 +115,7 @@ class _Page:
             wanted,
             dict.fromkeys(keys),
             self._is_own,
+            replies=services.replica.replies,
             before=cursor.before,
             with_notes=with_notes,
         )
@@ -168,9 +169,8 @@ class _Page:
         else:
             ids = ranking.shown(found)
             shown = [self._shown(post) for post in orjson.loads(replica.messages(found.key, sorted(ids)))]
-            replies = len(replica.replies(found.key, found.root))
             best = shown[sorted(ids).index(ids[0])]
-            row = best | {"Conversation": {"ID": found.root, "Replies": replies, "Posts": shown}}
+            row = best | {"Conversation": {"ID": found.root, "Replies": found.replies, "Posts": shown}}
         if corrections := corrections_in([each["Post"] for each in shown], words.words):
             row["Corrections"] = corrections
         return {"RoomName": found.key.decode(), **row, "Lacks": words.lacking(found.words)}
