@@ -1,4 +1,4 @@
-"""Orders the conversations that a searcher may read by their relevance to a query, in steps of about a millisecond.
+"""Orders the conversations that a searcher may read by their relevance to a query, in short steps.
 
 1. Read the newest messages as a sample, which tells the commonest words.
 2. Collect the texts that have any of the words (`passage_search.py`). The rarer words get the larger quotas.
