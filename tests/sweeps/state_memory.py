@@ -10,6 +10,7 @@ from collections import Counter, deque
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention._thread_writer import ThreadWriter
 from raftchat.chat.conversation._rows import Rows
+from raftchat.chat.files.text_rows import TextRows
 from raftchat.chat.journal import Journal
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import PARTS
@@ -49,5 +50,6 @@ def _plain(value):
     if isinstance(value, Room):
         return value.__reduce__()[1]
     names = getattr(value, "__slots__", None) or vars(value)
-    # A session and its account refer to each other.
-    return {name: _plain(getattr(value, name)) for name in names if (type(value), name) != (Session, "account")}
+    # A session and its account refer to each other, and `removals` only tells a process what to erase.
+    left_out = (Session, "account"), (TextRows, "removals")
+    return {name: _plain(getattr(value, name)) for name in names if (type(value), name) not in left_out}
