@@ -57,8 +57,9 @@ def search(
     """Find messages, or the conversations that best answer a question.
 
     QUERY has words, "a phrase", begin*, *end, -without, from:NAME, in:ROOM, in:@NAME, mentions:me, has:file, has:link,
-    thread:ID, and before:, after: or on: with a date. Private rooms need a member's token in RAFTCHAT_TOKEN or
-    RAFTCHAT_TOKEN_FILE. Long texts are cut; --json has them whole.
+    has:replies, has::eyes:, is:pinned, is:open, is:done, assignee:NAME, thread:ID, and before:, after: or on: with a
+    date. Private rooms need a member's token in RAFTCHAT_TOKEN or RAFTCHAT_TOKEN_FILE.
+    Long texts are cut; --json has them whole.
     """
     if query == ("-h",):
         click.echo(click.get_current_context().get_help())
