@@ -121,10 +121,14 @@ def passes(state: ChatState, filters: Iterable[Filter], key: bytes, id: int, roo
     Only a thread's first message has replies or a task. Give its ID as `root` to let a reply share them.
     """
     for condition, negated in filters:
-        is_own = not root or isinstance(condition, Pinned | HasReaction)
-        if condition.holds(state, key, id if is_own else root) == negated:
+        if condition.holds(state, key, root if root and is_of_thread(condition) else id) == negated:
             return False
     return True
+
+
+def is_of_thread(condition: Condition) -> bool:
+    """Whether only the first message of a thread can satisfy the condition, which its replies may then share."""
+    return not isinstance(condition, Pinned | HasReaction)
 
 
 def rarest(filters: Iterable[Filter]) -> Condition | None:

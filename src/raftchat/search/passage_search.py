@@ -20,6 +20,7 @@ from raftchat.search.filters import passes
 from raftchat.search.find import Search
 from raftchat.search.in_files import IS_FILE_TEXT
 from raftchat.search.index_file import IndexFile, Reader, Run
+from raftchat.search.listed import few_listed
 from raftchat.search.query import IS_EDIT, Clause, Query
 from raftchat.search.ranked_words import RankedWords
 
@@ -65,6 +66,25 @@ class PassageSearch(Search):
         return sum(words for words in self._quotas.open() if words.bit_count() == 1)
 
     def steps(self) -> Generator[None]:
+        # Under a filter that few messages pass, a common word would never use up its quota.
+        listed = None if self._of_files else (yield from few_listed(self._state, self._filters, self._sees, self._ids))
+        yield from self._search_log() if listed is None else self._read_listed(listed)
+
+    def _read_listed(self, ids: list[int]) -> Iterator[None]:
+        """Collect from these messages what a search of the log would, in the same order."""
+        changes, entries = self._state.changes, {}
+        for id in ids:
+            entries[changes.version_of(id)] = id
+            yield
+        for index, id in sorted(entries.items(), reverse=True):
+            if not self._quotas.open():
+                return
+            for entry in () if changes.is_deleted(id) else self._reader.entries(index, index):
+                if (passage := self.read(id, entry)).counts and not passage.is_excluded:
+                    self.passages += self._quotas.take([passage])
+            yield
+
+    def _search_log(self) -> Iterator[None]:
         for segment in reversed(self._reader.mapped(self._last_index) if self._ids else ()):
             if self._is_done(segment.last_index):
                 return

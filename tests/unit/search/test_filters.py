@@ -18,6 +18,7 @@ from raftchat.search import listed
 from raftchat.search.filters import passes
 from raftchat.search.find import Search
 from raftchat.search.query import BadQuery, parse
+from raftchat.search.ranking import Ranking
 from tests.support.storage.search_history import History
 
 ROOMS = "hall", "yard", "vault"
@@ -123,6 +124,25 @@ def test_filters_find_what_a_plain_model_finds(history: History, monkeypatch, co
         assert (find(history, query, limit, oldest_first=True), find(history, query, limit)[::-1]) == (wanted, wanted)
         count += len(wanted)
     assert count > 300
+
+
+def test_ranking_is_the_same_from_the_listed_messages_as_from_the_log(history: History, monkeypatch) -> None:
+    history.commit(raise_level(FEATURE_LEVEL))
+    model = Model(history, Random(1))
+    for number in range(60):
+        model.post()
+        for _ in range(3 if number > 10 else 0):
+            model.change()
+
+    def ranked(text: str, few_max: int) -> list[tuple[int, int]]:
+        monkeypatch.setattr(listed, "FEW_MAX", few_max)
+        query = parse(text, history.state, is_ranked=True)
+        ranking = Ranking(history.reader, history.state, query, [b"hall", b"yard"], bool, before=2**62)
+        list(ranking.steps(0, 100))
+        return ranking.found
+
+    for text in ("is:pinned red blue", "is:open red", "has:replies red -blue", "has:👀 blue", "assignee:ada red blue"):
+        assert ranked(text, 1000) == ranked(text, 0) != [], text
 
 
 @pytest.mark.parametrize("oldest_first", [False, True])
