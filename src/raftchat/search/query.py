@@ -95,7 +95,7 @@ class Query:
     """All must hold too (`filters.passes`)."""
     typed: list[str] = field(default_factory=list)
     """The plain words, in the order of typing."""
-    text: str = ""
+    text: str = field(default="", compare=False)
     """All that was typed, with its repetitions."""
 
     @property

@@ -213,14 +213,16 @@ def test_a_run_ends_early_if_every_word_is_new(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_the_tables_of_version_5_never_change(tmp_path: Path) -> None:
+def test_the_tables_of_version_6_never_change(tmp_path: Path) -> None:
     """Stored indexes stay in use after an upgrade. Other bytes need a new `index_file.VERSION`."""
     random, history = Random(1), History(tmp_path, 1 << 22, 1 << 22)
-    words = [f"{stem}{number}," for number in range(1000) for stem in ("A", "Слово", "averyveryverylongword")]
+    words = [
+        f"{stem}{number}," for number in range(1000) for stem in ("A", "Слово", "averyveryverylongword", "Wi-", "1,")
+    ]
     for number in range(1000):
         text = " ".join(random.choices(words, [1 / rank for rank in range(1, len(words) + 1)], k=number % 50))
         history.post(text, f"room {number % 3}", f"Zoë {number % 7}")
     (segment,) = history.reader.mapped(1000)
     tables = build_tables(segment, segment.start, history.log.active_used_bytes)
     digest = xxh3_64_hexdigest(tables.directory + tables.steps + tables.blocks)
-    assert (index_file.VERSION, digest) == (5, "21d4aa05b4e259ca")
+    assert (index_file.VERSION, digest) == (6, "7f73cbaa4e30dfd0")
