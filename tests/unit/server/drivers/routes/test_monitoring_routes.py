@@ -482,6 +482,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/team/assistants", "put"): [("/team/assistants", b"{", 400)],
         ("/me/assistants", "post"): [("/me/assistants", b"", 401)],
         ("/me/assistants/check", "post"): [("/me/assistants/check", b"", 401)],
+        ("/team/file-texts", "get"): [("/team/file-texts", b"", 200)],
         ("/team/audit-limit", "get"): [("/team/audit-limit", b"", 200)],
         ("/team/audit-limit", "put"): [("/team/audit-limit", b"{", 400)],
         ("/me/downloads", "post"): [("/me/downloads", b"", 401)],
