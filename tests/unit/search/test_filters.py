@@ -137,7 +137,8 @@ def test_ranking_is_the_same_from_the_listed_messages_as_from_the_log(history: H
     def ranked(text: str, few_max: int) -> list[tuple[int, int]]:
         monkeypatch.setattr(listed, "FEW_MAX", few_max)
         query = parse(text, history.state, is_ranked=True)
-        ranking = Ranking(history.reader, history.state, query, [b"hall", b"yard"], bool, before=2**62)
+        rooms, replies = [b"hall", b"yard"], history.state.conversation.replies
+        ranking = Ranking(history.reader, history.state, query, rooms, bool, replies=replies, before=2**62)
         list(ranking.steps(0, 100))
         return ranking.found
 
