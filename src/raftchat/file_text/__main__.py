@@ -6,7 +6,6 @@ first bytes tell its format. The text is written as it is found (`output.py`), s
 
 from __future__ import annotations
 
-import importlib
 import re
 import sys
 from collections.abc import Callable, Iterable
@@ -25,9 +24,13 @@ def _reader_of(file: BinaryIO) -> Callable[[BinaryIO], Iterable[str]]:
     """Import only the reader that this file needs: the libraries take longer to load than most files to read."""
     head = file.read(_HEAD_BYTES)
     file.seek(0)
-    name = "office" if head.startswith(b"PK\3\4") else "pdf" if _PDF.match(head) else "plain"
-    reader: Callable[[BinaryIO], Iterable[str]] = importlib.import_module(f"raftchat.file_text.{name}").pieces
-    return reader
+    if head.startswith(b"PK\3\4"):
+        from raftchat.file_text.office import pieces
+    elif _PDF.match(head):
+        from raftchat.file_text.pdf import pieces
+    else:
+        from raftchat.file_text.plain import pieces
+    return pieces
 
 
 def _main(text_max_bytes: int, cpu_max_s: int, memory_max_bytes: int) -> None:
