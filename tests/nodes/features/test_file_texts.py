@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from tests.support.documents import docx, pdf
 from tests.support.nodes.bucket import BUCKET_FLAGS, store, wait_offloaded, with_bucket
 from tests.support.nodes.cluster import command
 from tests.support.nodes.files import Person
+from tests.support.sample_files import docx, pdf
 from tests.support.waiting import wait_for
 
 __all__ = ["store"]

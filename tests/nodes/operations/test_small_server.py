@@ -27,10 +27,10 @@ from bench.team.page import Connection, Page
 from bench.team.team import ADMINISTRATOR, PASSWORD, Team, each, name_of
 from raftchat.config import MIB, Config
 from tests.support import released
-from tests.support.documents import pdf
 from tests.support.nodes.cluster import Cluster, Node, change_version, raft_chat
 from tests.support.nodes.memory_cap import MemoryCap, memory_cap
 from tests.support.plain import NO_TLS
+from tests.support.sample_files import pdf
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.deep, pytest.mark.no_fork, pytest.mark.timeout(1800)]

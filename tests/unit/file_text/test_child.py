@@ -15,7 +15,7 @@ from raftchat.config import MIB, Config
 from raftchat.file_text.output import Text
 from raftchat.server.core.files import text_reading
 from raftchat.server.core.services.confined_child import ConfinedChild
-from tests.support.documents import docx, pdf, zipped
+from tests.support.sample_files import docx, pdf, zipped
 
 pytestmark = pytest.mark.slow
 

@@ -7,8 +7,8 @@ import io
 import pytest
 
 from raftchat.file_text import office, output, pdf, plain
-from tests.support import documents
-from tests.support.documents import zipped
+from tests.support import sample_files
+from tests.support.sample_files import zipped
 
 
 def text_of(reader, data: bytes, max_bytes: int = 3000) -> output.Text:
@@ -16,7 +16,7 @@ def text_of(reader, data: bytes, max_bytes: int = 3000) -> output.Text:
 
 
 def test_pdf_gives_the_text_of_each_page() -> None:
-    assert text_of(pdf, documents.pdf("Größe first", b"", "second")).beginning == "Größe first\nsecond"
+    assert text_of(pdf, sample_files.pdf("Größe first", b"", "second")).beginning == "Größe first\nsecond"
 
 
 def test_word_joins_the_runs_of_a_word_and_leaves_out_deleted_text_and_fields() -> None:
@@ -75,7 +75,7 @@ def test_binary_file_has_no_text() -> None:
 @pytest.mark.parametrize("max_bytes", range(300, 312))
 def test_long_text_keeps_its_beginning_and_each_further_word_once(max_bytes: int) -> None:
     words = [f"größe{number}" for number in range(24)]
-    text = text_of(office, documents.docx(*words, *["Größe1, (needle)."] * 500), max_bytes)
+    text = text_of(office, sample_files.docx(*words, *["Größe1, (needle)."] * 500), max_bytes)
     assert [*text.beginning.split(), *text.words] == [*words, "needle"]
     assert 180 < len(text.beginning.encode()) <= max_bytes * 2 // 3
 

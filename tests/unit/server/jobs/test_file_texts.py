@@ -15,8 +15,8 @@ from raftchat.client import SyncClient
 from raftchat.file_text.output import Text
 from raftchat.server.core.files import text_reading
 from raftchat.server.jobs import file_texts
-from tests.support.documents import docx, pdf
 from tests.support.rest import bearer
+from tests.support.sample_files import docx, pdf
 from tests.support.server.files import Archive, running_archive
 from tests.support.server.mcp import request
 from tests.support.server.team import NAME
