@@ -239,12 +239,12 @@ def test_each_part_is_refilled_from_its_remaining_rows(tmp_path: Path) -> None:
         node.say(feature_level.raise_level(7))
         node.say(SetTask(40, ann, assignee=ann).command(b"a"))
         mail = {"Hook": {"ID": 0, "Mail": {"From": "", "Keys": ["ab" * 16]}}}
-        node.say(Command(KIND_POST, b"a", encode_post("Mail", "m", mail)))
+        node.say(Command(KIND_POST, b"a", encode_post("Mail", "m", mail | {"Files": [file]})))
 
     state = Node(tmp_path / "node", end).final_state
     before = state.encode()
     derived = [Space.CONVERSATION_BY_STAMP, Space.USES_OF_FILE, Space.THREADS_OF_ACCOUNT, Space.HEARS_ALL]
-    derived += [Space.CHANGE_BY_ENTRY, Space.SAVED_IN_ROOM, Space.MAIL_BY_DIGEST]
+    derived += [Space.CHANGE_BY_ENTRY, Space.SAVED_IN_ROOM, Space.MAIL_BY_DIGEST, Space.FILE_TEXT_BY_ENTRY]
     derived += [Space.TASKS_IN_ROOM, Space.TASKS_OF_ACCOUNT, Space.TASKS_ASSIGNED_IN_ROOM]
     for space in derived:
         assert Keyspace(state.table, space).count(), space

@@ -32,7 +32,7 @@ from raftchat.chat.files.attachments import EXPORTED_PATHS, sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LOGO, NoteUpload, SetPicture
 from raftchat.chat.files.objects import BucketObject, Objects
 from raftchat.chat.files.references import LINK_POSITION, References
-from raftchat.chat.files.text_rows import TextRows
+from raftchat.chat.files.text_rows import FileText, TextRows
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
@@ -154,7 +154,7 @@ class Files(TablePart):
 
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
         before, period = len(self.references), self.objects.period
-        self.objects, self.texts = Objects(state.table, self._on_change), TextRows(state.table)
+        self.objects = Objects(state.table, self._on_change)
         self.references = References(state.table, self._on_change, self.objects.release, self.texts.forget)
         for key, message_id, position, digest, size_bytes in source.rows(Space.FILES_IN_ROOM):
             self.references.add(key, message_id, digest.hex(), size_bytes, is_of_link=position == LINK_POSITION)
@@ -163,7 +163,11 @@ class Files(TablePart):
         for digest, *row in source.rows(Space.OBJECT_OF_FILE):
             if digest.hex() in self.references:
                 self.objects.add(BucketObject(digest.hex(), *row))
-        state.file_texts.start_over(state)
+        for message_id, digest, key, entry in source.rows(Space.TEXT_OF_FILE):
+            if self.references.shows(key, message_id, digest.hex()):
+                self.texts.put(FileText(key, message_id, digest.hex(), entry))
+        if source.has_lost(Space.TEXT_OF_FILE, Space.TEXT_OF_FILE):
+            state.file_texts.start_over(state)
         lost = before - len(self.references)
         return f"{lost} files and previews of messages" if lost else ""
 
