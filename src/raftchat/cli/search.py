@@ -54,7 +54,7 @@ EPILOG = api.example(
 def search(
     url: str, query: tuple[str, ...], limit: int, match: str | None, order: str, notes: bool, as_json: bool
 ) -> None:
-    """Find messages, or the conversations that best answer a question.
+    """Find messages, or the best conversations.
 
     QUERY has words, "a phrase", begin*, *end, -without, from:NAME, in:ROOM, in:@NAME, mentions:me, has:file, has:link,
     has:replies, has::eyes:, is:pinned, is:open, is:done, assignee:NAME, thread:ID, and before:, after: or on: with a
