@@ -79,7 +79,9 @@ def test_new_setting_waits_for_its_level_unless_it_keeps_its_default(before_upgr
         entry.value for entry in office.worker.call(lambda: log.entries(entries + 1, log.last_index, 10_000))
     )
     stored += office.worker.call(office.state.encode)
-    assert not [name for name in (b"Flag", b"Sheds", b"Carpet", b"Window", b"Safe", b"Hat", b"Tea") if name in stored]
+    # With their quotes, because a password's hash may have any few letters.
+    names = b"FliesFlag", b"Sheds", b"HasCarpet", b"HasWindow", b"HasSafe", b"WearsHat", b"Tea"
+    assert not [name for name in names if b'"%b"' % name in stored]
 
 
 def test_team_setting_has_its_route_frame_and_audit_record(office):
