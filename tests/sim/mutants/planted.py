@@ -311,7 +311,7 @@ _CHANGES = (
     ),
     Mutant(
         "shown-edit-dropped-by-compaction",
-        (Edit(_REWRITE, "kept.changes.edits_between(first_index, last_index)", "[]"),),
+        (Edit(_REWRITE, "kept.texts_between(first_index, last_index)", "[]"),),
     ),
     Mutant(
         "text-blanked-before-both-snapshots-know",
