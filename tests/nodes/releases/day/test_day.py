@@ -27,6 +27,7 @@ _CREATING = "Creating a room is a step of its own, which the refusal names."
 _KEPT = "A change keeps what it leaves out, so the field has no default."
 _ONLY_TO = "The schema says what the route always did: it takes no other field than To."
 _BY_ADDRESS = "A login also takes a mail address, to which the rules for names do not apply."
+_RANKED = "MCP's search begins with the most relevant conversations, and with similar words."
 _PREFLIGHT = "guest: OPTIONS /rooms/lobby →"
 _MCP_POST = "assistant: MCP tools/call post → body result content[0] text:"
 _KEEP_UNREAD = "assistant: MCP tools/list → body result tools post inputSchema properties KeepUnread"
@@ -93,6 +94,9 @@ DIFFERENCES = {
     '*: was "The body is *", is "The body is not JSON in UTF-8 (*': "One sentence covers all bodies that are no JSON.",
     '* gets →* is {"RoomName": "shed", "Removed": true}': "Every socket is told when a room is removed.",
     "* inputSchema properties LinkTitles: was *, is (nothing)": "The titles of links are always searched.",
+    "*: MCP tools/list → body result tools search description: *": _RANKED,
+    "*: MCP tools/list → body result tools search inputSchema properties Match *": _RANKED,
+    "assistant: MCP tools/call search → body result * Messages[*": _RANKED,
     'robot: Slack\'s conversations.history → body messages[14] of 16, now of 17: *, is *"tombstone"*': (
         "As at Slack, a deleted message that has replies stays as a tombstone."
     ),
