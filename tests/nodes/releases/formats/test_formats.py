@@ -181,10 +181,12 @@ def test_search_works_while_an_index_of_an_earlier_version_is_rebuilt(new_cluste
     for path in paths:
         index_file.IndexFile.of_bytes(path.read_bytes()).verify()  # An earlier version is no damage.
 
+    current = bytes([index_file.VERSION])
+
     def is_rebuilt() -> bool:
         assert bob.get("/search?q=*unch").json() == bob.get("/search?q=lunch").json() != []
         with contextlib.suppress(FileNotFoundError):
-            return {path.read_bytes()[:1] for path in node.data_dir.glob("log/*.terms.idx")} == {b"\5"}
+            return {path.read_bytes()[:1] for path in node.data_dir.glob("log/*.terms.idx")} == {current}
         return False
 
     node = cluster.start()[1]
