@@ -45,6 +45,7 @@ export class Card {
   /** @type {CardBody | null} Null while it is closed. */
   #body = null;
   #lastRequestID = 0; // of those that have a line, while more are waiting
+  #hasMovedMark = false;
 
   /** @param {import("../app.js").App} app @param {Conversation} conversation @param {Host} host @param {boolean} isOpen */
   constructor(app, conversation, host, isOpen) {
@@ -113,14 +114,14 @@ export class Card {
 
   /**
    * Whether the room has no unread messages but the card's, and below an ID no new replies that stay in their threads.
-   * The room's count lags behind its read mark, so it only decides offline.
+   * The room's count lags behind its read mark, so it may be too high once this card has moved that.
    * @param {number} last
    */
   async #isAllThatIsUnread(last) {
     const [{ store, chat, threads }, { room, items }] = [this.#app, this.conversation];
     const { readID, unread, some } = roomOf(store, room);
     const byCount = unread <= this.unread.length && !some;
-    const page = await chat.messages(room, { after: readID }, LOOKED_AT).catch(() => null);
+    const page = (byCount || this.#hasMovedMark) && (await chat.messages(room, { after: readID }, LOOKED_AT).catch(() => null));
     if (!page) return byCount;
     const ids = new Set(items.map(({ Post }) => Post.ID));
     const isOther = (/** @type {Message} */ each) =>
@@ -136,6 +137,7 @@ export class Card {
     const { store, session, threads } = this.#app;
     const { room, thread } = this.conversation;
     const [unread] = this.unread;
+    this.#hasMovedMark = true;
     const first = 1 + (thread ? readID ?? unread?.Post.ID - 1 : roomOf(store, room).readID);
     if (thread) threads.read(room, thread, last, false);
     else session.markRead(room, last);
