@@ -281,7 +281,8 @@ def test_salvage_keeps_the_objects_whose_rows_and_messages_are_left(story):
     Keyspace(left, Space.FILES_IN_ROOM).remove(ROOM, lost, 0)
     for space in state.files.spaces:
         Keyspace(state.table, space).cut()
-    state.files.salvage(state, SimpleNamespace(table=left, rows=lambda space: Keyspace(left, space).scan()))
+    source = SimpleNamespace(table=left, rows=lambda space: Keyspace(left, space).scan(), has_lost=lambda *_: False)
+    state.files.salvage(state, source)
     assert ([*state.files.objects.each()], state.files.objects.count) == ([of_a], 1)
     assert [*state.files.on_disks()] == [B]
     story.pass_periods()
