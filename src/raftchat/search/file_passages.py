@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import chain, islice
 from typing import Any
 
 import orjson
@@ -12,6 +13,7 @@ from raftchat.chat.commands import KIND_FILE_TEXT
 from raftchat.chat.files.texts import NoteFileText
 from raftchat.chat.state import ChatState
 from raftchat.search._match import Matcher
+from raftchat.search._terms import words_of
 from raftchat.search.in_files import wanted_words
 from raftchat.search.index_file import Reader
 from raftchat.search.query import Clause, marks
@@ -20,6 +22,8 @@ PASSAGE_CHARACTERS = 240
 _BEFORE_CHARACTERS = 60
 _PIECE_CHARACTERS = 4000
 """Marking is slow, so only one piece of a text is marked."""
+_DECIDING_MAX = 3
+"""How many words of a query decide where a passage lies. Each takes a pass over the text."""
 _CUT = "…"
 
 
@@ -30,9 +34,44 @@ def in_files(reader: Reader, state: ChatState, id: int, clauses: Sequence[Clause
     for text in state.files.texts.of_message(id) if words else ():
         for entry in reader.entries(text.entry, text.entry):
             file = NoteFileText.parse(entry)
-            if passage := _passage(_best_piece(f" {_CUT} ".join([file.text, *file.words]), words), words):
+            if passage := _passage(f" {_CUT} ".join([file.text, *file.words]), words):
                 found.append({"Hash": file.hash, "Name": file.name, "Passage": passage, "Marks": marks(passage, words)})
     return found
+
+
+def _passage(text: str, words: Sequence[Clause]) -> str:
+    """Return a line of the text around the rarest of these words, or an empty one if the text has none of them."""
+    rarest, reach = _rarest(text, words), PASSAGE_CHARACTERS - _BEFORE_CHARACTERS
+    piece = _best_piece(text, rarest)
+    places = [marks(piece, [word]) for word in rarest]
+
+    def words_from(first: list[int]) -> list[bool]:
+        return [any(first[0] <= start < first[0] + reach for start, _ in of_word) for of_word in places]
+
+    if (best := max(sorted(chain(*places)), key=words_from, default=None)) is None:
+        return ""
+    start, end = best
+    return " ".join(_excerpt(piece, start - _BEFORE_CHARACTERS, max(end + _BEFORE_CHARACTERS, start + reach)).split())
+
+
+def _rarest(text: str, words: Sequence[Clause]) -> list[Clause]:
+    """Return the few words that a text has least often, the rarest first. A question's other words are everywhere."""
+    folded, record = words_of(text), _record(text)
+    ordered = sorted(words, key=lambda word: folded.count(word.patterns[0]))
+    return list(islice((word for word in ordered if Matcher([word], 0, 0).matches(record)), _DECIDING_MAX))
+
+
+def _best_piece(text: str, words: Sequence[Clause]) -> str:
+    """Return the first piece of a text that has all of these words, or else the best. Earlier words weigh more."""
+    matchers = [Matcher([word], 0, 0) for word in words]
+    best, most = "", [False] * len(words)
+    for piece in _pieces(text):
+        if all(most):
+            break
+        record = _record(piece)
+        if (has := [matcher.matches(record) for matcher in matchers]) > most:
+            best, most = piece, has
+    return best
 
 
 def _pieces(text: str) -> Iterator[str]:
@@ -41,38 +80,8 @@ def _pieces(text: str) -> Iterator[str]:
         yield _excerpt(text, start - PASSAGE_CHARACTERS, start + _PIECE_CHARACTERS + PASSAGE_CHARACTERS)
 
 
-def _best_piece(text: str, words: Sequence[Clause]) -> str:
-    """Return the first piece with most of the words, or an empty one if the text has none."""
-    matchers = [Matcher([word], 0, 0) for word in words]
-    whole = _record(text) if len(text) > _PIECE_CHARACTERS and len(words) > 1 else None
-    matchers = [matcher for matcher in matchers if whole is None or matcher.matches(whole)]
-    best, most = "", 0
-    for piece in _pieces(text):
-        if most == len(matchers):
-            break
-        record = _record(piece)
-        if (count := sum(matcher.matches(record) for matcher in matchers)) > most:
-            best, most = piece, count
-    return best
-
-
 def _record(text: str) -> bytes:
     return pack(KIND_FILE_TEXT, b"", orjson.dumps({"Text": text}))
-
-
-def _passage(piece: str, words: Sequence[Clause]) -> str:
-    """Return the first part of a piece that shows most of the words, on one line."""
-    places, reach = marks(piece, words), PASSAGE_CHARACTERS - _BEFORE_CHARACTERS
-    if not places:
-        return ""
-
-    def words_from(place: list[int]) -> int:
-        return len(
-            {piece[start:end].casefold() for start, end in places if place[0] <= start and end <= place[0] + reach}
-        )
-
-    start, end = max(places, key=words_from)
-    return " ".join(_excerpt(piece, start - _BEFORE_CHARACTERS, max(end + _BEFORE_CHARACTERS, start + reach)).split())
 
 
 def _excerpt(text: str, start: int, end: int) -> str:

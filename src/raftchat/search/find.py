@@ -2,7 +2,8 @@
 
 An edit is indexed where it lies, which is after its post. The search goes from the newest entry to the oldest, so it
 has seen a message's edits when it reaches the post. The state tells which of these records holds the present text.
-The messages that match by their files are found before all others (`in_files.py`).
+A message whose files may have a word of the query is compared apart from the others, once the search has passed its ID
+(`in_files.py`).
 
 A search fails if it comes to a damaged record, which might have matched. The index leads most searches past it.
 
@@ -14,7 +15,7 @@ from __future__ import annotations
 import heapq
 from bisect import bisect_left
 from collections.abc import Callable, Generator, Iterator, Sequence
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, closing
 from functools import partial
 from math import inf
 from typing import NamedTuple
@@ -101,7 +102,6 @@ class Search:
         self._step_bytes = STEP_BYTES // (1 + sum(len(each.variants) for each in query.clauses))
         self._not_by = None if query.not_by is None else b'"User":%b,' % orjson.dumps(query.not_by)
         self._sees = sees
-        self._in_files = in_files
         self._limit = limit
         self._index_of = index_of
         self._last_index = last_index = state.applied_index
@@ -118,20 +118,49 @@ class Search:
         """A heap of the newest messages so far."""
         self._taken: set[int] = set()
         """The IDs in it."""
-        self.resume_before: int | None = self._before
-        """All IDs from here on are searched. It does not depend on hits, so it reveals none. None: all is done."""
-
-    @property
-    def cursor(self) -> int | None:
-        """The message ID from which an interrupted search resumes, or None if the search is complete."""
-        return self.resume_before
+        ids = range(self._first_id, self._before if in_files else 0)
+        self._files = InFiles(reader, state, query.clauses, ids, sees)
+        self._start = self._before if self._is_newest_first else self._first_id - 1
+        self._searched: int | None = self._start
+        """Like `cursor`, but without regard to the candidates of `_files`."""
+        self.cursor: int | None = self._start
+        """The search is complete up to this ID, in its order, or is all done (None). It reveals no hidden message."""
 
     @property
     def has_advanced(self) -> bool:
-        return self.resume_before != self._before
+        return self.cursor != self._start
 
     def steps(self) -> Generator[None]:
-        yield from self._search_files()
+        yield from self._files.steps(self._index_of)
+        with_files = sorted(self._files.candidates.items(), reverse=not self._is_newest_first)
+        with closing(self._search_messages()) as steps:
+            for _ in steps:
+                yield from self._catch_up(with_files)
+        self._searched = None
+        yield from self._catch_up(with_files)
+
+    def _catch_up(self, with_files: list[tuple[int, bytes]]) -> Iterator[None]:
+        """Compare the messages at the list's end that the search has passed, with their files, and move the cursor."""
+        while with_files and self._has_passed(with_files[-1][0]) and not self._is_beyond_page(with_files[-1][0]):
+            id, key = with_files.pop()
+            found = Found(id, key, self._state.changes.version_of(id))
+            if self.is_current(found):
+                if self._files.matches(id, found.entry):
+                    self._offer(found)
+                self.cursor = id
+            yield
+        self.cursor = self._searched
+        yield
+
+    def _has_passed(self, id: int) -> bool:
+        return self._searched is None or id >= self._searched
+
+    def _is_beyond_page(self, id: int) -> bool:
+        """Whether the page is full without this message and those that follow it in the search's order."""
+        return self._is_done(id)
+
+    def _search_messages(self) -> Generator[None]:
+        """Compare posts and edits until the page is full, and move `_searched` along."""
         for segment in reversed(self._reader.mapped(self._last_index) if self._first_id < self._before else ()):
             if self._is_done(segment.last_index):
                 break
@@ -142,15 +171,13 @@ class Search:
                 for hits in self._in_segment(segment, records, index):
                     for entry, key, is_edit in hits:
                         if self._is_done(entry):
-                            self.resume_before = None
                             return
                         self._take(entry, key, is_edit)
                     yield
-        self.resume_before = None
 
     def found(self) -> list[Found]:
         """Newest first. Ask `is_current` in the moment of using one."""
-        return sorted((one for one in self._best if one.id >= (self.resume_before or 0)), reverse=True)
+        return sorted((one for one in self._best if one.id >= (self.cursor or 0)), reverse=True)
 
     def is_current(self, found: Found) -> bool:
         """Whether the message exists now, may be read, and still satisfies the query."""
@@ -166,20 +193,6 @@ class Search:
         # It was edited during this search.
         edits = self._reader.entries(change.entry, change.entry)
         return any(self._matcher.matches(pack(edit.kind, edit.key, edit.value)) for edit in edits)
-
-    def _search_files(self) -> Iterator[None]:
-        if not self._in_files:
-            return
-        files = InFiles(self._reader, self._state, self._clauses, range(self._first_id, self._before))
-        yield from files.steps(self._index_of)
-        for id, key in sorted(files.candidates.items(), reverse=self._is_newest_first):
-            if len(self._best) == self._limit:
-                return
-            version = self._state.changes.version_of(id)
-            is_possible = self._sees(key) and files.may_match(id, version) and self.is_current(Found(id, key, version))
-            if is_possible and files.matches(id, version):
-                self._take(version, key, version != id)
-            yield
 
     def _is_done(self, index: int) -> bool:
         """Whether entries up to this index can add nothing."""
@@ -198,12 +211,17 @@ class Search:
 
     def _take(self, entry: int, key: bytes, is_edit: bool) -> None:
         number = self._edited_by(entry) if is_edit else entry
-        found = Found(number, key, entry)
-        if self._first_id <= number < self._before and number not in self._taken and self.is_current(found):
+        if number not in self._files.candidates:
+            self._offer(Found(number, key, entry))
+
+    def _offer(self, found: Found) -> None:
+        """Keep a message that has the query's terms, if it also satisfies the rest of the query."""
+        id, _, entry = found
+        if self._first_id <= id < self._before and id not in self._taken and self.is_current(found):
             if self._not_by and any(self._not_by in each.value for each in self._reader.entries(entry, entry)):
                 return
-            if self._has_wanted_date(number):
-                self._taken.add(number)
+            if self._has_wanted_date(id):
+                self._taken.add(id)
                 self._keep(found)
 
     def _has_wanted_date(self, id: int) -> bool:
@@ -234,11 +252,11 @@ class Search:
             except CorruptLog:
                 # The index may be wrong, or the page may be full before the damage.
                 yield from self._scan(segment, start, first_index, run.end)
-            self.resume_before = min(self._before, first_index)
+            self._searched = min(self._before, first_index)
             yield ()
 
     def _candidates(self, index: IndexFile, run: Run, *, only_edits: bool) -> int:
-        """Return a bit for each post or edit of a run that may match. The texts of files are long, and not compared."""
+        """Return a bit for each post or edit of a run that may match. Texts of files are left to `InFiles`."""
         if only_edits:
             return index.candidates(run, [IS_EDIT, *self._clauses])
         return index.candidates(run, [*self._clauses, IS_NO_FILE_TEXT] if self._state.files.texts else self._clauses)
@@ -262,7 +280,7 @@ class Search:
                 return
             if first < self._before or self._state.changes.any_between(first, last):
                 yield self._in_piece(segment, start, stop)
-            self.resume_before = min(self._before, first)
+            self._searched = min(self._before, first)
 
     def _in_piece(self, segment: Mapped, start: int, stop: int) -> Hits:
         piece = Records(segment)

@@ -1,13 +1,12 @@
 """Searches among the messages that the chat state lists for a filter such as `is:pinned`.
 
 The term index knows nothing of these filters, so a search of the log would compare every message. But the index is
-quicker for a rare word among many listed messages. So a search with words turns to it after a while.
+quicker for a rare word among many listed messages, so a search with words turns to it after `COMPARED_MAX` of them.
 """
 
 from __future__ import annotations
 
 import heapq
-from abc import ABC, abstractmethod
 from collections.abc import Callable, Generator, Sequence
 from itertools import chain, islice
 
@@ -20,7 +19,7 @@ from raftchat.search.oldest_first import OldestFirst
 from raftchat.search.query import Clause, Query
 
 COMPARED_MAX = 1_000
-"""The listed messages that are compared with a query's words before the index is asked."""
+"""How many listed messages are compared with a query's words before the index is asked."""
 FEW_MAX = 10_000
 """The listed messages that a ranking reads one by one. Among more, the index soon finds enough for a common word."""
 
@@ -29,7 +28,7 @@ def search_class(query: Query, *, oldest_first: bool) -> type[Search]:
     """Return the quickest kind of search for a query."""
     if rarest(query.filters) is None:
         return OldestFirst if oldest_first else Search
-    return _OldestListed if oldest_first else _NewestListed
+    return _OldestListed if oldest_first else _Listed
 
 
 def few_listed(
@@ -57,23 +56,31 @@ def _is_of_rooms(clause: Clause) -> bool:
     return clause.patterns[0].startswith(b" :r")
 
 
-class _Listed(Search, ABC):
-    def _compare_listed(self) -> Generator[None, None, bool]:
-        """Return whether the search is complete. If not, the log must be searched from the cursor on."""
-        yield from self._search_files()
-        self._in_files = False  # The search of the log need not repeat that.
+class _Listed(Search):
+    """A search that compares the listed messages one by one, and turns to the index if they are too many."""
+
+    def _search_messages(self) -> Generator[None]:
         can_use_index = any(not (clause.negated or _is_of_rooms(clause)) for clause in self._clauses)
         listed, compared = (yield from self._listed()), 0
         for id, key in listed:
             if self._is_beyond_page(id):
-                break
+                return
             if passes(self._state, self._filters, key, id):
                 if can_use_index and (compared := compared + 1) > COMPARED_MAX:
-                    return False
+                    yield from self._search_rest()
+                    return
                 self._compare(id, key)
-            self._reach(id)
+            self._searched = id
             yield
-        return True
+
+    def _search_rest(self) -> Generator[None]:
+        """Search the log for the messages that follow the last compared one."""
+        assert self._searched is not None
+        if self._is_newest_first:
+            self._before = self._searched
+        else:
+            self._first_id = self._searched + 1
+        return super()._search_messages()
 
     def _listed(self) -> Generator[None, None, Messages]:
         """Return the listed messages in the order of the page. Each room takes a step to find its first."""
@@ -87,7 +94,7 @@ class _Listed(Search, ABC):
         return iter(heapq.merge(*lists, reverse=self._is_newest_first))
 
     def _is_wanted(self, key: bytes) -> bool:
-        """Hidden rooms are left out here, so that no cursor is the ID of one of their messages."""
+        """Whether a room is readable and satisfies `in:`. So no cursor is the ID of a message in a hidden room."""
         return self._sees(key) and all(
             (field_term(b":r", key, folds=True) in clause.patterns) != clause.negated
             for clause in self._clauses
@@ -100,40 +107,6 @@ class _Listed(Search, ABC):
             if self._matcher.matches(pack(entry.kind, entry.key, entry.value)):
                 self._take(version, key, version != id)
 
-    @abstractmethod
-    def _is_beyond_page(self, id: int) -> bool:
-        """Whether the page is full without this message and those that follow it."""
 
-    @abstractmethod
-    def _reach(self, id: int) -> None:
-        """Move the cursor to a message that has been compared."""
-
-
-class _NewestListed(_Listed):
-    def steps(self) -> Generator[None]:
-        if (yield from self._compare_listed()):
-            self.resume_before = None
-        else:
-            self._before = self.resume_before or self._before
-            yield from super().steps()
-
-    def _is_beyond_page(self, id: int) -> bool:
-        return self._is_done(id)
-
-    def _reach(self, id: int) -> None:
-        self.resume_before = id
-
-
-class _OldestListed(OldestFirst, _Listed):
-    def steps(self) -> Generator[None]:
-        if (yield from self._compare_listed()):
-            self._searched = None
-        else:
-            self._first_id = (self._searched or 0) + 1
-            yield from super().steps()
-
-    def _is_beyond_page(self, id: int) -> bool:
-        return id >= self._before
-
-    def _reach(self, id: int) -> None:
-        self._searched = id
+class _OldestListed(_Listed, OldestFirst):
+    pass

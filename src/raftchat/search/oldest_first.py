@@ -29,34 +29,28 @@ class OldestFirst(Search):
     """
 
     _is_newest_first = False
-    _searched: int | None = 0
-    """The ID up to which all messages have been searched, or None once the search is complete."""
     _only_edits = False
     _edits: list[int] | None = None
     """The sorted log indexes of the edits that can still change the page, or None if any edit can."""
 
-    @property
-    def cursor(self) -> int | None:
-        return None if self._searched is None else max(self._searched, self._first_id - 1)
+    def _has_passed(self, id: int) -> bool:
+        return self._searched is None or id <= self._searched
 
-    @property
-    def has_advanced(self) -> bool:
-        return self._searched is None or self._searched >= self._first_id
+    def _is_beyond_page(self, id: int) -> bool:
+        return id >= self._before
 
-    def steps(self) -> Generator[None]:
-        yield from self._search_files()
+    def _search_messages(self) -> Generator[None]:
         segments = self._reader.mapped(self._last_index) if self._first_id < self._before else []
         for only_edits in (True, False) if self._state.changes else (False,):
             self._only_edits = only_edits
             for segment in segments:
                 if self._may_add(segment.base_index, segment.last_index):
                     yield from self._search_segment(segment)
-        self._searched = None
 
     def found(self) -> list[Found]:
         """Return the results so far, oldest first."""
         found = sorted(one._replace(id=-one.id) for one in self._best)
-        return [one for one in found if self._searched is None or one.id <= self._searched]
+        return [one for one in found if self.cursor is None or one.id <= self.cursor]
 
     def _keep(self, found: Found) -> None:
         heapq.heappush(self._best, found._replace(id=-found.id))
@@ -84,7 +78,7 @@ class OldestFirst(Search):
 
     def _advance(self, index: int) -> None:
         if not self._only_edits:
-            self._searched = min(index, self._last_index)
+            self._searched = max(self._first_id - 1, min(index, self._last_index))
 
     def _search_segment(self, segment: Mapped) -> Iterator[None]:
         with self._index_of(segment) as index:

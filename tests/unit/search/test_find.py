@@ -85,6 +85,6 @@ def test_a_search_that_is_cut_short_can_be_resumed(history: History) -> None:
         search = history.begin("needle", before)
         any(search.has_advanced for _ in search.steps())
         pages.append([found.id for found in search.found()])
-        before = search.resume_before
+        before = search.cursor
     assert len(pages) > 10
     assert [number for page in pages for number in page] == ids[::-1]

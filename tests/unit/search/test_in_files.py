@@ -18,8 +18,8 @@ from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.config import FEATURE_LEVEL
 from raftchat.search.file_passages import PASSAGE_CHARACTERS, in_files
 from raftchat.search.find import Search
+from raftchat.search.in_files import InFiles
 from raftchat.search.listed import search_class
-from raftchat.search.oldest_first import OldestFirst
 from raftchat.search.query import parse
 from tests.support.storage.search_history import History
 
@@ -33,7 +33,7 @@ def newest_level(history: History) -> None:
 
 @pytest.fixture(params=["scanned", "indexed", "compacted"])
 def find(request: pytest.FixtureRequest, history: History):
-    def find(text: str, kind: type[Search] = Search, match: str = "exact", **how: Any) -> list[int]:
+    def find(text: str, match: str = "exact", oldest_first: bool = False, **how: Any) -> list[int]:
         if request.param == "compacted":
             history.post("filler", "elsewhere")
             history.compact()
@@ -41,6 +41,7 @@ def find(request: pytest.FixtureRequest, history: History):
             history.post("filler", "elsewhere")
             history.seal()
         query, how = parse(text, history.state, match=match), {"before": 2**62, "limit": 100, "in_files": True} | how
+        kind = search_class(query, oldest_first=oldest_first)
         search = kind(history.reader, history.state, query, lambda key: key != b"hidden", **how)
         list(search.steps())
         return [found.id for found in search.found()]
@@ -87,6 +88,45 @@ def test_filters_judge_the_message_and_excluded_words_also_its_files(history: Hi
     assert find("acme has:file") == find("in:hall") == [reply, first]
 
 
+def test_excluded_word_in_a_file_excludes_a_message_that_matches_by_its_own_text(history: History, find) -> None:
+    kept, plain = share(history, "contract", "signed"), history.post("contract")
+    history.commit(pin(b"hall", share(history, "contract", "signed", "only a draft"), 0))
+    assert find("contract -draft") == find('in:hall -"a draft"') == [plain, kept]
+    assert find("contract -draft", oldest_first=True) == find("contract -draft -is:pinned")[::-1] == [kept, plain]
+    assert find("is:pinned -draft") == []
+
+
+@pytest.mark.parametrize("filter", ["", "is:pinned"])
+@pytest.mark.parametrize("oldest_first", [False, True])
+@pytest.mark.parametrize("is_indexed", [False, True])
+def test_search_can_end_after_each_file_and_its_pages_miss_nothing(
+    history: History, monkeypatch: pytest.MonkeyPatch, filter: str, oldest_first: bool, is_indexed: bool
+) -> None:
+    wanted = []
+    for number in range(12):
+        id = share(history, "", "to be" if number % 5 == 1 else "be to")
+        wanted += [id, history.post("to be")] if number % 5 == 1 else []
+        for each in {id, *wanted[-1:]}:
+            history.commit(pin(b"hall", each, 0))
+    hidden = share(history, "", "be to", room="hidden")
+    if is_indexed:
+        history.seal()
+    compared, matches = [], InFiles.matches
+    monkeypatch.setattr(InFiles, "matches", lambda *given: compared.append(given) or matches(*given))
+    found, cursor = [], 0 if oldest_first else 2**62
+    while cursor is not None:
+        query = parse(f'"to be" {filter}', history.state)
+        query.first_id, before = (cursor + 1, 2**62) if oldest_first else (1, cursor)
+        kind = search_class(query, oldest_first=oldest_first)
+        search = kind(history.reader, history.state, query, b"hidden".__ne__, before=before, limit=9, in_files=True)
+        compared.clear()
+        any(search.has_advanced for _ in search.steps())
+        found, cursor = found + [each.id for each in search.found()], search.cursor
+        assert len(compared) <= 1
+        assert cursor != hidden
+    assert found == sorted(wanted, reverse=not oldest_first)
+
+
 def test_file_is_judged_with_the_present_text_of_its_message(history: History, find) -> None:
     id = share(history, "draft", "Acme")
     history.edit(id, "final")
@@ -99,7 +139,7 @@ def test_pages_follow_the_messages_however_late_their_files_were_read(history: H
         read(history, id, "acme")
     assert find("acme", limit=3) == ids[:2:-1]
     assert find("acme", limit=2, before=ids[3]) == [ids[2], ids[1]]
-    assert find("acme", OldestFirst, limit=4) == ids[:4]
+    assert find("acme", oldest_first=True, limit=4) == ids[:4]
 
 
 def test_further_words_of_a_long_file_are_found_but_make_no_phrase(history: History, find) -> None:
@@ -163,6 +203,13 @@ def test_passage_is_where_most_words_stand_together(history: History, before: in
     assert len(passage) <= PASSAGE_CHARACTERS + 2
 
 
+@pytest.mark.parametrize("query", ["the notice", "what is the notice of a contract", "is the notice of a"])
+def test_passage_shows_the_word_that_is_rare_in_the_file(history: History, query: str) -> None:
+    common = "What is the end of a contract? " * 300
+    ((_, marked),) = quoted(history, share(history, "", f"{common}Give notice early. {'filler ' * 900}{common}"), query)
+    assert "notice" in marked
+
+
 @pytest.mark.parametrize("oldest_first", [False, True])
 def test_search_among_pinned_messages_looks_into_their_files(history: History, find, oldest_first: bool) -> None:
     ids = [attach(history, text, "our Wi-Fi") for text in ("one", "wifi", "three", "not pinned")]
@@ -170,5 +217,5 @@ def test_search_among_pinned_messages_looks_into_their_files(history: History, f
         read(history, id, "our Wi-Fi")
     for id in ids[:3]:
         history.commit(pin(b"hall", id, 0))
-    kind = search_class(parse("is:pinned", history.state), oldest_first=oldest_first)
-    assert find("is:pinned wifi", kind, limit=2) == (ids[:2] if oldest_first else ids[2:0:-1])
+    found = find("is:pinned wifi", oldest_first=oldest_first, limit=2)
+    assert found == (ids[:2] if oldest_first else ids[2:0:-1])

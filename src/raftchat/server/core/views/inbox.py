@@ -393,7 +393,7 @@ async def _search(
     with contextlib.closing(search.steps()) as steps:
         for _ in steps:
             if search.has_advanced and services.clock_s() >= until_s:
-                candidates.end_at((search.resume_before or 1) - 1)
+                candidates.end_at((search.cursor or 1) - 1)
                 break
             await slices.pause_if_due()
     for found in search.found():

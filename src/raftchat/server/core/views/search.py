@@ -109,8 +109,9 @@ class _Page:
                 await slices.pause_if_due()
         found = self._notes.among(search.found(), search.cursor) if self._notes else search.found()
         self.cursor = found[self._most - 1].id if len(found) > self._most else search.cursor
-        # Marking similar words costs as much as finding them, so it has the same limit.
-        is_costly, began_s = any(clause.variants for clause in self._wanted.clauses), services.clock_s()
+        # Marking similar words and quoting files cost as much as finding them, so they have the same limit.
+        is_costly = any(clause.variants for clause in self._wanted.clauses) or bool(services.replica.state.files.texts)
+        began_s = services.clock_s()
         for one in found[: self._most]:
             if is_costly and self._rows and services.clock_s() - began_s >= most_s:
                 self.cursor = self._rows[-1][0].id
