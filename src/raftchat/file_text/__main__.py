@@ -1,7 +1,7 @@
 """Reads one file in a process of its own, which the system ends when it takes too much time or memory.
 
-The arguments are the bytes of text, the seconds of CPU time and the bytes of memory. Standard input is the file, whose
-first bytes tell its format. The text is written as it is found (`output.py`), so what came before a failure counts.
+The arguments are three limits: bytes of text, seconds of CPU time and bytes of memory. Standard input is the file.
+Its first bytes tell its format. The text is written as it is found (`output.py`), so what came before a failure counts.
 """
 
 from __future__ import annotations
@@ -11,11 +11,12 @@ import sys
 from collections.abc import Callable, Iterable
 from typing import BinaryIO
 
-from raftchat.common.confinement import confine, cut_off
+from raftchat.common.confinement import confine
+from raftchat.file_text._system_calls import cut_off
 from raftchat.file_text.output import BEGUN, capped
 
 _MEMORY_MIN_BYTES = 64 * 2**20
-"""With less, a sound file could fail. It is then better read later."""
+"""With less free memory, a sound file could fail, so the child refuses to start and the file is read later."""
 _HEAD_BYTES = 1024
 _PDF = re.compile(rb"(\xef\xbb\xbf)?\s*%PDF-")
 
@@ -34,14 +35,17 @@ def _reader_of(file: BinaryIO) -> Callable[[BinaryIO], Iterable[str]]:
 
 
 def _main(text_max_bytes: int, cpu_max_s: int, memory_max_bytes: int) -> None:
-    if confine(cpu_max_s, memory_max_bytes) < min(memory_max_bytes, _MEMORY_MIN_BYTES):
-        sys.exit(1)
     file, output = sys.stdin.buffer, sys.stdout.buffer
-    read = _reader_of(file)
+    try:
+        if confine(cpu_max_s, memory_max_bytes) < min(memory_max_bytes, _MEMORY_MIN_BYTES):
+            raise MemoryError("the server has too little free memory")
+        pieces = _reader_of(file)(file)  # The readers of PDF and ZIP files are generators, and parse nothing yet.
+        cut_off()
+    except (ImportError, MemoryError, OSError) as error:
+        output.write(repr(error).encode())
+        return
     output.write(BEGUN)
     output.flush()
-    pieces = read(file)
-    cut_off()  # The readers are lazy, so nothing has been parsed yet.
     for data in capped(pieces, text_max_bytes):
         output.write(data)
         output.flush()

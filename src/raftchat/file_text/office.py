@@ -30,12 +30,12 @@ _MEMBERS = [
 """The members that hold text, the most important first."""
 _STEP_BYTES = 64 * 1024
 
-# Elements, without their prefixes.
+# The names of XML elements, without their prefixes.
 _WITH_TEXT = frozenset(("t", "v", "text"))
 _PARAGRAPHS = frozenset(("p", "h", "si", "row", "comment", "cm"))
 _SPACES = frozenset(("tab", "br", "cr", "s", "line-break", "c", "note-citation"))
 _HIDDEN = frozenset(("rPh", "Fallback", "moveFrom", "tracked-changes", "binary-data"))
-"""Readings of Japanese words, second copies for older programs, deleted text, and pictures."""
+"""These hold readings of Japanese words, second copies for older programs, deleted text, and pictures."""
 
 
 def pieces(file: BinaryIO) -> Iterator[str]:
@@ -58,7 +58,7 @@ class _Paragraphs:
         self._hidden = 0
         """How many of the open elements hide their content."""
         self._is_shared_string = False
-        """The current cell's value is only the number of a text."""
+        """Whether the current cell's value is no content, but the number of a text in `sharedStrings.xml`."""
 
     def read(self, member: IO[bytes]) -> Iterator[str]:
         parser = expat.ParserCreate()

@@ -1,5 +1,6 @@
-"""What the child writes: `BEGUN`, the beginning of the text, and after a form feed the further words, one on a line.
+"""Caps a file's text, and writes and parses the child's output.
 
+That output is `BEGUN`, the beginning of the text, and after a form feed the further words, one on a line.
 A long document uses few new words, so listing those keeps all of it findable at a fraction of its size.
 """
 
@@ -7,13 +8,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from itertools import chain
 from typing import NamedTuple
 
 BEGUN = b"+"
-"""The child has started. A failure after this is the file's fault, and one before it is the server's."""
+"""Says that the child has started, so a later failure is the file's fault. Otherwise the child writes its error."""
 _WORDS_FOLLOW = b"\f"
 _WORD_BYTES = 3
-"""What a word takes in a JSON list, besides its letters."""
+"""The quotation marks and the comma that a word also takes in a JSON list."""
 _WORD_MAX_CHARACTERS = 100
 _PUNCTUATION = "\"'()[]{}<>,.;:!?“”„‘’«»"
 _UNPRINTABLE = re.compile("[\0-\x1f\x7f-\x9f\ud800-\udfff\ufeff\ufffd-\uffff]")
@@ -23,11 +25,11 @@ _BETWEEN_WORDS = re.compile('[ ,;"|，。、]')
 class Text(NamedTuple):
     beginning: str = ""
     words: tuple[str, ...] = ()
-    """The words after the beginning that it lacks, each once."""
+    """The words of the remaining text that the beginning lacks, each once."""
 
 
 def capped(pieces: Iterable[str], max_bytes: int) -> Iterator[bytes]:
-    """Yield the output for these pieces, which end between words. Stop reading them at about `max_bytes`."""
+    """Yield the child's output for the pieces of a text, which end between words. Stop at about `max_bytes`."""
     lines = filter(None, (" ".join(_UNPRINTABLE.sub(" ", piece).split()) for piece in pieces))
     seen, used_bytes, beginning_bytes = set[str](), 0, max_bytes * 2 // 3
     for line in lines:
@@ -37,7 +39,7 @@ def capped(pieces: Iterable[str], max_bytes: int) -> Iterator[bytes]:
         yield data
         if rest:
             yield _WORDS_FOLLOW
-            yield from _new_words([rest], lines, seen=seen, left_bytes=max_bytes - used_bytes)
+            yield from _new_words(chain([rest], lines), seen, max_bytes - used_bytes)
             return
 
 
@@ -53,8 +55,8 @@ def _words(line: str) -> Iterator[str]:
     return filter(None, (word.strip(_PUNCTUATION) for word in _BETWEEN_WORDS.split(line)))
 
 
-def _new_words(*sources: Iterable[str], seen: set[str], left_bytes: int) -> Iterator[bytes]:
-    for word in (word for lines in sources for line in lines for word in _words(line)):
+def _new_words(lines: Iterable[str], seen: set[str], left_bytes: int) -> Iterator[bytes]:
+    for word in chain.from_iterable(map(_words, lines)):
         if (folded := word.casefold()) not in seen:
             seen.add(folded)
             data = word.encode()

@@ -1,4 +1,4 @@
-"""The text of a text file, such as CSV. Spreadsheets still save those in the code page of their country."""
+"""Decodes a text file. Its encoding is guessed, because spreadsheets still save CSV in their country's code page."""
 
 from __future__ import annotations
 

@@ -12,7 +12,7 @@ import tempfile
 import pytest
 
 from raftchat.config import MIB, Config
-from raftchat.file_text.output import Text
+from raftchat.file_text.output import Text, parse
 from raftchat.server.core.files import text_reading
 from raftchat.server.core.services.confined_child import ConfinedChild
 from tests.support.sample_files import docx, pdf, zipped
@@ -91,18 +91,31 @@ def test_child_that_hangs_before_it_starts_is_killed_and_the_file_is_not_blamed(
         asyncio.run(text_reading.read_in_child(Config(), source))
 
 
-def test_child_that_is_cut_off_can_make_no_socket_and_open_no_file() -> None:
+def test_child_that_lacks_a_library_names_it_and_the_file_is_not_blamed(monkeypatch, tmp_path) -> None:
+    (tmp_path / "pypdfium2.py").write_text("raise ImportError('libpdfium.so is missing')")
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path))
+    with pytest.raises(text_reading.ReaderNotStarted, match=r"libpdfium\.so is missing"):
+        read(pdf("sound"))
+
+
+def test_code_that_runs_in_a_reader_reaches_no_network_file_or_process(tmp_path) -> None:
+    """The program puts its calls in place of a reader. They go to the C library, as those of PDFium would."""
     program = """
-import errno, socket, sys
-from raftchat.common.confinement import cut_off
-cut_off()
-for attempt in (socket.socket, lambda: open(sys.executable)):
-    try:
-        attempt()
-    except OSError as error:
-        print(errno.errorcode[error.errno])
+import ctypes, errno, os, runpy, sys
+from raftchat.file_text import plain
+c, path, parent = ctypes.CDLL(None, use_errno=True), os.fsencode(sys.argv.pop()), os.getppid()
+calls = dict(socket=(2, 1, 0), open=(path, 0), truncate=(path, 0), unlink=(path,), kill=(parent, 0))
+def pieces(file):
+    for name, arguments in calls.items():
+        yield errno.errorcode[ctypes.get_errno()] if getattr(c, name)(*arguments) == -1 else name
+plain.pieces = pieces
+runpy.run_module("raftchat.file_text", run_name="__main__")
 """
-    assert subprocess.check_output([sys.executable, "-c", program], text=True).split() == ["EMFILE", "EMFILE"]
+    (path := tmp_path / "segment").write_text("messages")
+    with path.open() as source:
+        said = subprocess.check_output([sys.executable, "-c", program, "999", "99", str(2**30), path], stdin=source)
+    assert parse(said) == Text("\n".join(["EPERM"] * 5))
+    assert path.read_text() == "messages"
 
 
 def test_child_does_not_inherit_the_secrets_of_the_node(monkeypatch, tmp_path) -> None:

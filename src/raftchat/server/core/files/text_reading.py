@@ -25,36 +25,40 @@ class Interrupted(OSError):
     """The child was ended from outside, as on a server that lacks time or memory. The file may be sound."""
 
     def __init__(self, text: output.Text) -> None:
-        super().__init__("its process was ended before it had finished")
+        super().__init__("the reading process was ended before it had finished")
         self.text = text
-        """What it had read."""
+        """The text that the child had written until then."""
+
+
+class ReaderNotStarted(OSError):
+    """The child ended before it had begun to read, as on a server that lacks memory or a library."""
 
 
 async def text_of(services: Services, file: Attachment) -> output.Text:
-    """Return what can be read of a file within the limits. Raises Problem or OSError if the file is not at fault."""
+    """Return a stored file's text, as far as the limits allow. Raises Problem or OSError if the server is at fault."""
     with ExitStack() as stack:
         return await read_in_child(services.config, await _opened(services, file, stack))
 
 
 async def read_in_child(config: Config, source: IO[bytes]) -> output.Text:
-    """Return what can be read of an open file within the limits. Raises Interrupted, or OSError without a child."""
+    """Return the text of an open file, as far as the limits allow. Raises Interrupted, ReaderNotStarted or OSError."""
     limits = config.file_text_max_bytes, config.file_read_cpu_max_s, config.file_read_memory_max_bytes
     async with ConfinedChild("raftchat.file_text", source, *limits) as child:
         deadline = asyncio.get_running_loop().call_later(_WALL_TIMES_CPU * config.file_read_cpu_max_s, child.kill)
         try:
-            text = output.parse(await child.read(config.file_text_max_bytes))
+            data = await child.read(config.file_text_max_bytes)
             status = await child.status()
         finally:
             deadline.cancel()
-        if text is None:
-            raise OSError(f"its process lacks memory or a library, and ended with status {status}")
+        if (text := output.parse(data)) is None:
+            raise ReaderNotStarted(f"the reading process ended with status {status}: {data.decode(errors='replace')}")
         if status in (-signal.SIGKILL, -signal.SIGTERM, -signal.SIGINT):
             raise Interrupted(text)
         return text
 
 
 async def _opened(services: Services, file: Attachment, stack: ExitStack) -> IO[bytes]:
-    """Open this node's copy if it is intact. Otherwise fetch the file from a peer or the bucket into a nameless one."""
+    """Open this node's copy if it is intact, or else fetch the file from a peer or the bucket into a temporary one."""
     files = WorkerFiles.of(services)
     source: IO[bytes]
     with suppress(OSError):

@@ -9,11 +9,11 @@ from subprocess import DEVNULL, PIPE, Popen
 from typing import IO, Self
 
 _INHERITED = ("PYTHON", "LD_", "LANG", "LC_")
-"""How the variables that Python may need begin. Others can hold the node's secrets."""
+"""The prefixes of the environment variables that the child gets. Other variables can hold the node's secrets."""
 
 
 class ConfinedChild:
-    """It starts at once, and is killed when its `async with` ends."""
+    """A child process that starts when it is made, and is killed when its `async with` ends."""
 
     def __init__(self, module: str, source: IO[bytes], *arguments: object) -> None:
         """Run a module, with `source` as its standard input. Raises OSError."""
@@ -40,9 +40,9 @@ class ConfinedChild:
         return await asyncio.to_thread(self._output.readline)
 
     async def read(self, size_bytes: int) -> bytes:
-        """Return so many bytes of its output, or fewer at the end."""
+        """Return the next `size_bytes` of the child's output, or fewer at its end."""
         return await asyncio.to_thread(self._output.read, size_bytes)
 
     async def status(self) -> int:
-        """Wait for its end. Return its exit code, or the negated number of the signal that ended it."""
+        """Wait for the child's end. Return its exit code, or the negated number of the signal that ended it."""
         return await asyncio.to_thread(self._process.wait)
