@@ -97,7 +97,11 @@ class References:
         return map(_first, groupby((row for row in rows if row[1] != LINK_POSITION), _first))
 
     def shows(self, key: bytes, message_id: int, digest: str) -> bool:
-        return any(raw.hex() == digest for _, raw, _ in self._in_room.scan(key, message_id))
+        return digest in self.digests_of(key, message_id)
+
+    def digests_of(self, key: bytes, message_id: int) -> list[str]:
+        """Return the files that a message shows, with the picture of its link."""
+        return [raw.hex() for _, raw, _ in self._in_room.scan(key, message_id)]
 
     def bytes_in(self, key: bytes) -> int:
         return self._totals(key)[1]

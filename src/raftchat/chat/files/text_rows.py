@@ -1,4 +1,4 @@
-"""Which entry of the log holds the text of each message's file, and which files still wait to be read.
+"""Keeps which entry of the log holds the text of each message's file, and which files still wait to be read.
 
 The rows hold no text. A row goes with its message's reference to the file, and compaction then drops the entry.
 """
@@ -12,7 +12,7 @@ from raftchat.chat.keyspaces import Space
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
 
-# These stand in place of an entry. No text has such an index, because its post comes first.
+# These stand in place of an entry's index. No text has such an index, because its post comes first.
 WAITING = 0
 WITHOUT_TEXT = 1
 _FIRST_ENTRY = 2
@@ -28,8 +28,15 @@ class FileText(NamedTuple):
     """The index of the entry with its text, or `WAITING` or `WITHOUT_TEXT`."""
 
 
+def _bounds(first_index: int, last_index: int) -> dict[str, tuple[int]]:
+    return {"start": (max(first_index, _FIRST_ENTRY),), "stop": (last_index + 1,)}
+
+
 class TextRows:
-    """All ranges include both ends. It is false while no file has a text."""
+    """The rows of all files, by message and by entry. They are false while no file has a text.
+
+    All ranges of entries include both ends.
+    """
 
     def __init__(self, table: Table) -> None:
         self._of_file = Keyspace(table, Space.TEXT_OF_FILE)
@@ -37,7 +44,7 @@ class TextRows:
         self.unlisted_below = 0
         """The files of the messages below this ID are yet to be listed as waiting."""
         self.removals = 0
-        """Counts how often this process has removed texts. It is no part of the state."""
+        """How often this process has removed texts, which maintenance must erase. It is no part of the state."""
 
     def __bool__(self) -> bool:
         return any(self._by_entry.scan(start=(_FIRST_ENTRY,), reverse=True))
@@ -46,8 +53,11 @@ class TextRows:
         row = self._of_file.get(message_id, bytes.fromhex(digest))
         return None if row is None else FileText(row[0], message_id, digest, row[1])
 
+    def is_waiting(self, file: FileText) -> bool:
+        return self.get(file.id, file.digest) == file._replace(entry=WAITING)
+
     def at(self, entry: int) -> FileText | None:
-        """Return the file whose text this entry holds. None: it holds none, or none that is still wanted."""
+        """Return the file whose text this entry holds, or None if it holds no text that a message still needs."""
         return next(self.with_entry(entry), None) if entry >= _FIRST_ENTRY else None
 
     def of_message(self, message_id: int) -> list[FileText]:
@@ -64,18 +74,17 @@ class TextRows:
 
     def entries_between(self, first_index: int, last_index: int) -> list[int]:
         """Return the entries of a range that hold the text of a file, ascending."""
-        return [row[0] for row in self._by_entry.scan(start=(max(first_index, _FIRST_ENTRY),), stop=(last_index + 1,))]
+        return list(self.messages_between(first_index, last_index))
 
     def messages_between(self, first_index: int, last_index: int) -> dict[int, tuple[int, bytes]]:
         """Return the ID and room key of the message for each of `entries_between`."""
-        rows = self._by_entry.scan(start=(max(first_index, _FIRST_ENTRY),), stop=(last_index + 1,))
-        return {entry: (id, key) for entry, id, _, key in rows}
+        return {entry: (id, key) for entry, id, _, key in self._by_entry.scan(**_bounds(first_index, last_index))}
 
     def any_between(self, first_index: int, last_index: int) -> bool:
-        return any(self._by_entry.scan(start=(max(first_index, _FIRST_ENTRY),), stop=(last_index + 1,)))
+        return any(self._by_entry.scan(**_bounds(first_index, last_index)))
 
     def count_between(self, first_index: int, last_index: int) -> int:
-        return self._by_entry.count(start=(max(first_index, _FIRST_ENTRY),), stop=(last_index + 1,))
+        return self._by_entry.count(**_bounds(first_index, last_index))
 
     def put(self, text: FileText) -> None:
         raw = bytes.fromhex(text.digest)

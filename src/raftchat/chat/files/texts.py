@@ -1,4 +1,4 @@
-"""The text inside files, for search (kinds 150 and 151).
+"""Tracks the text inside files, for search (kinds 150 and 151).
 
 A post puts its readable files on the waiting list. The leader reads each one (`server/jobs/file_texts.py`), and appends
 its text to the log, in the message's room. So the text is replicated, indexed, backed up and erased like a message.
@@ -44,7 +44,7 @@ _TYPES = (
 
 
 class NoteFileText(Value):
-    """What a waiting file contains. Without `Text`, it has none that can be read."""
+    """Stores the text of a waiting file. An empty `Text` says that the file has none that can be read."""
 
     kind, in_room = KIND_FILE_TEXT, True
     id: Positive
@@ -89,7 +89,7 @@ def _looks_like_text(key_size: int, body: bytes) -> bool:
 
 
 class FileTexts(Part):
-    """It applies the commands. The rows belong to `Files`, which removes them with their files."""
+    """Puts files on the waiting list, and notes their texts. `Files` owns the rows, and removes them with the files."""
 
     unaffected_by = OF_EVERY_PART
 
@@ -131,5 +131,6 @@ class FileTexts(Part):
     @command(KIND_FILE_TEXT, since_level=7, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_text)
     def _note(self, state: ChatState, entry: Entry) -> None:
         given, texts = NoteFileText.parse(entry), state.files.texts
-        if texts.get(given.id, given.hash) == (waiting := FileText(entry.key, given.id, given.hash, WAITING)):
-            texts.put(waiting._replace(entry=entry.index if given.text else WITHOUT_TEXT))
+        file = FileText(entry.key, given.id, given.hash, entry.index if given.text else WITHOUT_TEXT)
+        if texts.is_waiting(file):
+            texts.put(file)

@@ -1,19 +1,24 @@
-"""The leader reads each document once, also older ones and those that it must fetch, and administrators see that."""
+"""The leader reads the text of new, older and fetched documents, and administrators see its progress."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from hashlib import sha256
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 from click.testing import CliRunner
 
+from raftchat._log import CorruptLog
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, set_role
 from raftchat.cli.search import search
 from raftchat.client import SyncClient
 from raftchat.file_text.output import Text
 from raftchat.server.core.files import text_reading
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.applying.replica import Replica
+from raftchat.server.core.services.faults import Faults
 from raftchat.server.jobs import file_texts
 from tests.support.rest import bearer
 from tests.support.sample_files import docx, pdf
@@ -36,7 +41,7 @@ def archive(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Archive
 
 @pytest.fixture
 def parsed(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
-    """The files that were parsed. In place of the child, each is taken for its text."""
+    """Replace the child by a reader that takes a file's bytes for its text. Return the list of what it has read."""
     found = []
 
     async def read(config, source) -> Text:
@@ -86,7 +91,7 @@ def test_document_is_found_and_quoted_for_those_who_may_read_it(archive: Archive
 
 
 @pytest.mark.parametrize("order", ["newest", "relevance"])
-def test_client_command_and_assistant_get_the_passage(
+def test_python_client_command_line_and_mcp_get_the_passage(
     archive: Archive, parsed: list[bytes], order: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     share(archive, "offer.txt", b"Acme pays")
@@ -110,14 +115,55 @@ def test_only_administrators_see_the_progress(archive: Archive) -> None:
     assert archive.ask("GET", "/team/file-texts", archive.bob).status_code == 403
 
 
-def test_same_bytes_are_parsed_once_whatever_comes_of_it(archive: Archive, parsed: list[bytes]) -> None:
-    ids = []
-    for room in ("hall", NAME):
-        ids.append(share(archive, "plan.txt", b"acme", room))
-        share(archive, "scan.pdf", b" ", room)
-    wait_until_read(archive, 2, without_text=2)
+def test_same_bytes_are_parsed_once_and_their_text_outlasts_its_first_message(
+    archive: Archive, parsed: list[bytes]
+) -> None:
+    ids = [share(archive, "plan.txt", b"acme", room) for room in ("hall", NAME)]
+    wait_until_read(archive, 2)
     archive.ask("DELETE", f"/rooms/hall/messages/{ids[0]}", archive.zoe).raise_for_status()
-    assert (sorted(parsed), found(archive, "acme")) == ([b" ", b"acme"], ids[1:])
+    assert (parsed, found(archive, "acme")) == ([b"acme"], ids[1:])
+
+
+def test_lost_file_is_read_when_it_is_uploaded_again(
+    archive: Archive, parsed: list[bytes], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with monkeypatch.context() as patch:
+        patch.setattr(file_texts, "text_of", AsyncMock(side_effect=Problem("file_gone")))
+        share(archive, "plan.txt", b"acme")
+        wait_until_read(archive, 0, without_text=1)
+    id = share(archive, "plan.txt", b"acme")
+    wait_until_read(archive, 1, without_text=1)
+    assert found(archive, "acme") == [id]
+
+
+def test_damaged_message_does_not_keep_older_files_from_being_read(
+    archive: Archive, parsed: list[bytes], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    turn(archive, on=False)
+    older, damaged = share(archive, "older.txt", b"acme older"), share(archive, "newer.txt", b"acme newer")
+    intact = Replica.stored_fields
+
+    def stored_fields(replica: Replica, key: bytes, id: int) -> object:
+        if id == damaged:
+            raise CorruptLog("segment", 0, "the checksum is wrong")
+        return intact(replica, key, id)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Replica, "stored_fields", stored_fields)
+        turn(archive, on=True)
+        wait_for("the older file is read", lambda: found(archive, "acme") == [older])
+    wait_until_read(archive, 2)
+
+
+def test_reader_that_keeps_failing_to_start_is_reported_to_the_health_check(
+    archive: Archive, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    noted = []
+    monkeypatch.setattr(Faults, "note", lambda _, doing, error, **__: noted.append(f"{doing}: {error}"))
+    monkeypatch.setattr(text_reading, "read_in_child", AsyncMock(side_effect=text_reading.ReaderNotStarted("why")))
+    share(archive, "plan.txt", b"acme")
+    wait_for("the failure is noted", lambda: "reading the text of files: why" in noted)
+    assert progress(archive)["Waiting"] == 1
 
 
 def test_files_from_before_the_upgrade_are_read(archive: Archive, parsed: list[bytes]) -> None:
@@ -129,7 +175,7 @@ def test_files_from_before_the_upgrade_are_read(archive: Archive, parsed: list[b
     assert found(archive, "acme") == ids[::-1]
 
 
-def test_turning_it_off_forgets_the_texts_and_turning_it_on_reads_all(archive: Archive, parsed: list[bytes]) -> None:
+def test_setting_forgets_all_texts_when_off_and_reads_all_files_when_on(archive: Archive, parsed: list[bytes]) -> None:
     first = share(archive, "first.txt", b"acme first")
     wait_until_read(archive, 1)
     turn(archive, on=False)
@@ -142,7 +188,7 @@ def test_turning_it_off_forgets_the_texts_and_turning_it_on_reads_all(archive: A
 
 
 @pytest.mark.parametrize("own_copy", [None, b"rust away"])
-def test_file_that_must_be_fetched_waits_for_that_without_holding_up_others(
+def test_file_that_no_peer_sends_waits_without_holding_up_others(
     archive: Archive, parsed: list[bytes], own_copy: bytes | None
 ) -> None:
     turn(archive, on=False)
