@@ -111,6 +111,14 @@ def test_python_client_command_line_and_mcp_get_the_passage(
     assert row["InFiles"] == [{"Name": "offer.txt", "Passage": "Acme pays"}]
 
 
+@pytest.mark.parametrize("order", ["newest", "relevance"])
+def test_typo_is_corrected_by_a_word_inside_a_file(archive: Archive, parsed: list[bytes], order: str) -> None:
+    share(archive, "stock.csv", b"one Zeppelin")
+    wait_until_read(archive, 1)
+    (row,) = archive.ask("GET", f"/search?q=zepelin&match=fuzzy&order={order}", archive.bob).json()
+    assert row["Corrections"] == {"zepelin": "Zeppelin"}
+
+
 def test_only_administrators_see_the_progress(archive: Archive) -> None:
     assert archive.ask("GET", "/team/file-texts", archive.bob).status_code == 403
 

@@ -171,7 +171,7 @@ class _Page:
             shown = [self._shown(post) for post in orjson.loads(replica.messages(found.key, sorted(ids)))]
             best = shown[sorted(ids).index(ids[0])]
             row = best | {"Conversation": {"ID": found.root, "Replies": found.replies, "Posts": shown}}
-        if corrections := corrections_in([each["Post"] for each in shown], words.words):
+        if corrections := corrections_in(shown, words.words):
             row["Corrections"] = corrections
         return {"RoomName": found.key.decode(), **row, "Lacks": words.lacking(found.words)}
 

@@ -72,12 +72,14 @@ async def search_page(
         return page.body(), page.cursor, index
 
 
-def corrections_in(posts: Iterable[dict[str, Any]], clauses: Sequence[language.Clause]) -> dict[str, str]:
-    """Return a row's `Corrections`, from all searched texts of its messages."""
+def corrections_in(shown: Iterable[dict[str, Any]], clauses: Sequence[language.Clause]) -> dict[str, str]:
+    """Return a row's `Corrections`, from the searched texts of each `Post` and the passages of its `InFiles`."""
     texts = []
-    for post in posts:
+    for each in shown:
+        post = each["Post"]
         files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
         texts += [post["Message"], *files, post.get("LinkPreview", {}).get("Title", "")]
+        texts += [file["Passage"] for file in each.get("InFiles", ())]
     return language.corrections("\n".join(texts), clauses)
 
 
@@ -137,9 +139,9 @@ class _Page:
         post = note or orjson.loads(self._services.replica.messages(found.key, [found.id]))[0]
         marks = language.marks(post["Message"], self._wanted.clauses)
         row = {"RoomName": found.key.decode(), "Post": post, "Marks": marks} | ({"IsNote": True} if note else {})
-        if corrections := corrections_in([post], self._wanted.clauses):
-            row["Corrections"] = corrections
         replica = self._services.replica
         if not note and (passages := in_files(replica.reader, replica.state, found.id, self._wanted.clauses)):
             row["InFiles"] = passages
+        if corrections := corrections_in([row], self._wanted.clauses):
+            row["Corrections"] = corrections
         return compact_json(row)
