@@ -6,7 +6,7 @@ The rows hold no text. A row goes with its message's reference to the file, and 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from raftchat.chat.keyspaces import Space
 from raftchat.table.keyspace import Keyspace
@@ -26,10 +26,6 @@ class FileText(NamedTuple):
     digest: str
     entry: int
     """The index of the entry with its text, or `WAITING` or `WITHOUT_TEXT`."""
-
-
-def _bounds(first_index: int, last_index: int) -> dict[str, tuple[int]]:
-    return {"start": (max(first_index, _FIRST_ENTRY),), "stop": (last_index + 1,)}
 
 
 class TextRows:
@@ -78,13 +74,16 @@ class TextRows:
 
     def messages_between(self, first_index: int, last_index: int) -> dict[int, tuple[int, bytes]]:
         """Return the ID and room key of the message for each of `entries_between`."""
-        return {entry: (id, key) for entry, id, _, key in self._by_entry.scan(**_bounds(first_index, last_index))}
+        return {entry: (id, key) for entry, id, _, key in self._between(first_index, last_index)}
 
     def any_between(self, first_index: int, last_index: int) -> bool:
-        return any(self._by_entry.scan(**_bounds(first_index, last_index)))
+        return any(self._between(first_index, last_index))
+
+    def _between(self, first_index: int, last_index: int) -> Iterator[tuple[Any, ...]]:
+        return self._by_entry.scan(start=(max(first_index, _FIRST_ENTRY),), stop=(last_index + 1,))
 
     def count_between(self, first_index: int, last_index: int) -> int:
-        return self._by_entry.count(**_bounds(first_index, last_index))
+        return self._by_entry.count(start=(max(first_index, _FIRST_ENTRY),), stop=(last_index + 1,))
 
     def put(self, text: FileText) -> None:
         raw = bytes.fromhex(text.digest)
