@@ -72,6 +72,8 @@ def search(
         click.echo(terminal.as_json(found))
     elif found:
         click.echo("\n".join(map(_lines, found)))
+    elif order != "relevance" and sum(":" not in word for word in " ".join(query).split()) > 1:
+        output.echo("No message matches. With --order relevance, some of the words are enough.", err=True)
     else:
         output.echo("No message matches.", err=True)
 

@@ -186,6 +186,8 @@ def test_client_and_command_follow_pages(team: Team) -> None:
     assert len(json.loads(command("cafe", "--limit", "120", "--json").stdout)) == 120
     assert command("cafe", "-129", "-has:file", "--limit", "1").stdout.endswith("#hall  guest: Café & 128\\u001b\n")
     assert command("absent").stderr == "No message matches.\n"
+    assert command("--order", "relevance", "absent", "too").stderr == "No message matches.\n"
+    assert "--order relevance" in command("cafe", "absent").stderr
     assert (command("has:hat").exit_code, command("cafe", "--jsno").exit_code) == (1, 2)
 
 
