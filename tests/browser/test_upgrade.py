@@ -11,7 +11,7 @@ from playwright.sync_api import WebSocket, expect
 from raftchat.client import SyncClient
 from tests.support import released
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import log_in
+from tests.support.browser.page import log_in, open_page
 from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import register, token_of
 from tests.support.waiting import wait_for
@@ -68,3 +68,8 @@ def test_page_gets_its_frames_from_a_new_node_and_from_one_of_the_last_release(
         expect(page.locator("#state-text")).to_contain_text("on another server", timeout=60_000)
         # A resumed stream may repeat the first reaction, as `Changed`.
         assert talk("at an older node", "🎉") - {"Changed"} == {"Present", "Reacted", "Read"}
+
+    open_page(page, "search")
+    page.fill("#search-text", "older")
+    expect(page.locator("#search-results .result p")).to_have_text(["at an older node"])
+    expect(page.locator("#search-order")).to_have_text("Newest first")
