@@ -174,9 +174,12 @@ def test_team_settings_show_how_many_files_are_read_and_turn_that_off(new_contex
     page = visit_as(new_context().pages[0], node, "Ada")
     with Person(node, token_of(node, "Ada")) as ada:
         ada.post("/rooms/general", files={"file": ("notes.txt", b"the depot")}).raise_for_status()
+    pending = {"code": "upgrade_pending", "status": 409, "retryable": True}
+    page.route("**/team/file-texts", lambda route: route.fulfill(status=409, json=pending))
+    open_page(page, "team")
+    expect(page.locator("#team-page .note:not(.bad)", has_text="once all servers are upgraded")).to_be_visible()
     waiting = {"Searchable": 1, "Waiting": 2, "WithoutText": 1, "IsListing": False}
     page.route("**/team/file-texts", lambda route: route.fulfill(json=waiting))
-    open_page(page, "team")
     progress = page.locator("#file-texts")
     expect(progress).to_contain_text("2 files are still to be read. 1 file has no text")
     expect(progress.get_by_role("progressbar")).to_have_js_property("position", 0.5)

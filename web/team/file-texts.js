@@ -23,7 +23,8 @@ export class FileTextsProgress {
   #draw;
   /** @type {Counts | null} */
   #counts = null;
-  #problem = "";
+  /** @type {any} */
+  #problem = null;
   #timer = 0;
   #turn = 0;
 
@@ -39,24 +40,28 @@ export class FileTextsProgress {
     clearTimeout(this.#timer);
     const [counts, problem] = await this.#chat.fileTexts().then((answer) => [answer, null], (failure) => [null, failure]);
     if (turn !== this.#turn) return;
-    [this.#counts, this.#problem] = [counts, problem ? errorText(problem) : ""];
-    if (this.#isAtWork || problem?.passing) this.#timer = setTimeout(() => this.enter(), LOOK_MS);
+    [this.#counts, this.#problem] = [counts, problem];
+    if (this.#isAtWork || this.#awaitsUpgrade || problem?.passing) this.#timer = setTimeout(() => this.enter(), LOOK_MS);
     this.#draw();
   }
 
   leave() {
     this.#turn += 1;
     clearTimeout(this.#timer);
-    [this.#counts, this.#problem] = [null, ""];
+    [this.#counts, this.#problem] = [null, null];
   }
 
   get #isAtWork() {
     return Boolean(this.#counts?.Waiting || this.#counts?.IsListing);
   }
 
+  get #awaitsUpgrade() {
+    return this.#problem?.code === "upgrade_pending";
+  }
+
   view() {
     const counts = this.#counts;
-    if (!counts) return this.#problem && html`<p class="note bad">${this.#problem}</p>`;
+    if (!counts) return this.#problem && html`<p class="note ${!this.#awaitsUpgrade && "bad"}">${errorText(this.#problem)}</p>`;
     const done = counts.Searchable + counts.WithoutText;
     return html`<div id="file-texts">
       ${this.#isAtWork && html`<progress aria-labelledby="file-texts-counts" max=${done + counts.Waiting || 1} value=${counts.IsListing ? null : done}></progress>`}

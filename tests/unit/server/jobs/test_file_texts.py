@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
 from unittest.mock import AsyncMock
@@ -24,8 +25,10 @@ from tests.support.rest import bearer
 from tests.support.sample_files import docx, pdf
 from tests.support.server.files import Archive, running_archive
 from tests.support.server.mcp import request
+from tests.support.server.people import FAST
 from tests.support.server.team import NAME
 from tests.support.server.upgrades import before_upgrade
+from tests.support.server.worker import running
 from tests.support.waiting import wait_for
 
 
@@ -121,6 +124,11 @@ def test_typo_is_corrected_by_a_word_inside_a_file(archive: Archive, parsed: lis
 
 def test_only_administrators_see_the_progress(archive: Archive) -> None:
     assert archive.ask("GET", "/team/file-texts", archive.bob).status_code == 403
+
+
+def test_progress_says_that_reading_waits_for_the_upgrade(tmp_path: Path) -> None:
+    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50), level=6) as worker:
+        assert worker.client.get("/team/file-texts").json().get("code") == "upgrade_pending"
 
 
 def test_same_bytes_are_parsed_once_and_their_text_outlasts_its_first_message(

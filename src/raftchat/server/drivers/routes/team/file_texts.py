@@ -8,6 +8,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.files.text_rows import WAITING, WITHOUT_TEXT
+from raftchat.chat.migrations import rules
 from raftchat.server.core.access.administration import settled_administrator
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
@@ -30,13 +31,14 @@ class FileTexts(Shape):
     "How many files were read for search",
     call=api.Call("file_texts()"),
     answers=api.answer(FileTexts),
-    errors=(400, 401, 403, 503),
+    errors=(400, 401, 403, 409, 503),
     description=f"{api.ADMINISTRATORS} A file counts once for each message that shows it. All numbers are 0 while"
     " `SearchInFiles` of `/team/settings` is off.",
     parameters=api.CONSISTENCY,
 )
 async def _get_file_texts(services: Services, request: Request) -> Response:
     await settled_administrator(services, caller_of(request.scope), query_of(services, request))
+    await services.require_level(rules.FILE_TEXTS.since_level)
     state = services.replica.state
     texts = state.files.texts
     counts = texts.count_between(0, state.applied_index), texts.count_with(WAITING), texts.count_with(WITHOUT_TEXT)
