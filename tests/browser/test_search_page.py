@@ -4,6 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser import axe
+from tests.browser.looks import PHONE
 from tests.browser.notifications import press
 from tests.support.browser.page import open_main_menu, open_page, visit_as
 from tests.support.nodes.files import Person
