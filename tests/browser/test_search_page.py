@@ -144,6 +144,23 @@ def test_a_row_shows_a_question_with_its_answer_and_opens_the_thread_there(new_c
         expect(page.locator(f"#found-{message}")).to_be_focused()
     press(page, "ArrowDown")
     expect(page.locator("#search-results a").last).to_be_focused()
+    page.fill("#search-text", "pritner spooler")
+    expect(page.locator("#search-page .command")).to_have_text("Did you mean printer spooler?")
+
+
+@pytest.mark.sampled(group="short")
+def test_a_thread_that_covers_a_phones_room_keeps_the_way_back_to_the_results(new_context, node):
+    register(node, "Ada")
+    ada = device(node, "Ada")
+    root = ada("POST", "/rooms/ops", Message="Why is the printer offline?").json()["ID"]
+    answer = ada("POST", "/rooms/ops", Message="Restart its spooler.", ReplyTo=root).json()["ID"]
+    page = visit_as(new_context(**PHONE).pages[0], node, "Ada", "/#//search")
+    page.fill("#search-text", "printer spooler")
+    for message in (answer, root):
+        page.tap(f"#found-{message}")
+        expect(page.locator(f'#beside .message.marked[data-id="{message}"]')).to_be_in_viewport()
+        page.get_by_role("button", name="Back to the results").tap()
+        expect(page.locator(f"#found-{message}")).to_be_in_viewport()
 
 
 @pytest.mark.sampled(group="short")

@@ -61,9 +61,15 @@ test("other forms of a word share its beginning", () => {
 test("the suggestion has the fewest and most frequent corrections, and leaves quotes and filters alone", () => {
   const both = { meting: "meeting", notes: "votes" };
   const offers = [both, both, both, { meting: "melting" }, { meting: "meeting" }, { meting: "Meeting" }];
-  const correct = corrector(offers.map((Corrections) => ({ Corrections })));
+  const correct = corrector(offers.map((Corrections) => ({ Corrections })), () => true);
   assert.equal(correct?.('in:meting "a meting b" meting* notes'), 'in:meting "a meting b" meeting* notes');
-  assert.equal(corrector([{}]), null);
+  assert.equal(corrector([{}], () => true), null);
+});
+
+test("the suggestion corrects all typos that it can, and no word that was found", () => {
+  const rows = [{ Corrections: { meting: "melting" }, Lacks: ["notse"] }, { Corrections: { meting: "meeting", notse: "notes" }, Lacks: [] }];
+  assert.equal(corrector(rows, () => true)?.("meting notse"), "meeting notes");
+  assert.equal(corrector([{ Corrections: { printer: "pointer" }, Lacks: ["spooler"] }], (word) => word === "spooler"), null);
 });
 
 test("a snippet keeps the lines of code around its match", () => {

@@ -104,6 +104,12 @@ test("only a word that all rows lack may be a typo", () => {
   assert.deepEqual(lackedWords(lacking("plan", "budg*")), ["plan", "budg"]);
 });
 
+test("a correction is looked for in whole conversations, as the words are", async () => {
+  const { asked, answer } = searching("pritner spooler");
+  await answer([{ ...row(1, 2), Lacks: ["pritner"] }]);
+  assert.deepEqual([asked[1].options.match, asked[1].options.order], ["fuzzy", "relevance"]);
+});
+
 test("a half-typed filter is completed, unless it stands in quotation marks", () => {
   const offered = (/** @type {string} */ text) => completions(text, KINDS.flat()).map(({ filter, rest }) => rest + filter.term);
   assert.deepEqual(offered('"a b" IS:'), ['"a b" is:pinned', '"a b" is:open', '"a b" is:done']);

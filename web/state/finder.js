@@ -3,7 +3,7 @@
 import { cleanName } from "../text/names.js";
 import { withOtherForms } from "../text/word-forms.js";
 import { errorText } from "../text/words.js";
-import { allLackOneWord, extended, hasWords } from "./found-rows.js";
+import { allLack, allLackOneWord, extended, hasWords } from "./found-rows.js";
 import { findPeople } from "./lookups.js";
 
 export const MENTIONS = "mentions:me";
@@ -133,11 +133,11 @@ export class Finder {
 
   async #suggest() {
     const turn = this.#turn;
-    const { results } = await this.#pages(this.#text, null, PAGE, { match: "fuzzy", order: "newest" });
+    const { results } = await this.#pages(this.#text, null, PAGE, { match: "fuzzy", order: this.isRanked ? "relevance" : "newest" });
     if (!results.length) return;
     const { corrector } = await import("../text/suggestion.js");
     if (turn !== this.#turn) return;
-    this.#correct = corrector(results.slice(0, PAGE));
+    this.#correct = corrector(results.slice(0, PAGE), (word) => allLack(this.results, word));
     this.#changed();
   }
 

@@ -24,8 +24,11 @@ export const repliesOf = ({ Conversation, Post }) => Conversation?.Replies ?? Po
 /** Returns the typed words that a row's conversation does not have. @param {Found} row */
 export const lackedWords = ({ Lacks = [] }) => Lacks.map((word) => word.replace(/\*$/, ""));
 
-/** Whether one of the typed words is in none of the rows, as a typo would be. @param {Found[]} rows */
-export const allLackOneWord = (rows) => !rows.length || Boolean(rows[0].Lacks?.some((word) => rows.every(({ Lacks }) => Lacks?.includes(word))));
+/** Whether a typed word is in none of the rows, as a typo would be. @param {Found[]} rows @param {string} word */
+export const allLack = (rows, word) => rows.every((row) => lackedWords(row).includes(word));
+
+/** @param {Found[]} rows */
+export const allLackOneWord = (rows) => !rows.length || lackedWords(rows[0]).some((word) => allLack(rows, word));
 
 /** Adds a further page. Ranks can shift between two requests, so it may repeat a row. @param {Found[]} rows @param {Found[]} page */
 export const extended = (rows, page) =>
