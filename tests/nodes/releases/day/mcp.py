@@ -30,7 +30,7 @@ def shake_hands(day):
     day.ask("assistant", "POST /mcp", jsonrpc="2.0", method="notifications/initialized")
     rpc(day, "assistant", "ping")
     rpc(day, "reader", "server/discover", {"MCP-Protocol-Version": MODERN, "Mcp-Method": "server/discover"}, _meta=META)
-    day.tools = [tool["name"] for tool in rpc(day, "assistant", "tools/list")["result"]["tools"]]
+    day.tools = {tool["name"]: tool for tool in rpc(day, "assistant", "tools/list")["result"]["tools"]}
     rpc(day, "reader", "tools/list")
     day.refuse("guest", "GET /mcp")
 
@@ -44,9 +44,11 @@ def catch_up(day):
     call(day, "assistant", "read_room", RoomName="hall", Around=day.root, Limit=2)
     call(day, "assistant", "read_thread", RoomName="hall", ID=day.root)
     call(day, "assistant", "read_file", RoomName="hall", ID=day.notes)
+    # The changelog tells programs to ask for this order, which must give what the last release gives.
+    order = {"Order": "newest"} if "Order" in day.tools["search"]["inputSchema"]["properties"] else {}
     for query in ("error", "*error", "from:me has:file"):
-        call(day, "assistant", "search", Query=query)
-    call(day, "assistant", "search", Query="trian", Match="fuzzy")
+        call(day, "assistant", "search", Query=query, **order)
+    call(day, "assistant", "search", Query="trian", Match="fuzzy", **order)
     call(day, "assistant", "inbox", Limit=3)
 
 

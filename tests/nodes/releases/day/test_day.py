@@ -96,7 +96,6 @@ DIFFERENCES = {
     "* inputSchema properties LinkTitles: was *, is (nothing)": "The titles of links are always searched.",
     "*: MCP tools/list → body result tools search description: *": _RANKED,
     "*: MCP tools/list → body result tools search inputSchema properties Match *": _RANKED,
-    "assistant: MCP tools/call search → body result * Messages[*": _RANKED,
     'robot: Slack\'s conversations.history → body messages[14] of 16, now of 17: *, is *"tombstone"*': (
         "As at Slack, a deleted message that has replies stays as a tombstone."
     ),
