@@ -18,7 +18,8 @@ from raftchat.file_text.output import BEGUN, capped
 _MEMORY_MIN_BYTES = 64 * 2**20
 """With less free memory, a sound file could fail, so the child refuses to start and the file is read later."""
 _HEAD_BYTES = 1024
-_PDF = re.compile(rb"(\xef\xbb\xbf)?\s*%PDF-")
+_PDF = re.compile(rb"\A\s*%PDF-|%PDF-\d\.\d\s+(%|\d+ \d+ obj)")
+"""Viewers allow other bytes before a PDF's signature. A text that only mentions it does not go on like a PDF."""
 
 
 def _reader_of(file: BinaryIO) -> Callable[[BinaryIO], Iterable[str]]:
@@ -27,7 +28,7 @@ def _reader_of(file: BinaryIO) -> Callable[[BinaryIO], Iterable[str]]:
     file.seek(0)
     if head.startswith(b"PK\3\4"):
         from raftchat.file_text.office import pieces
-    elif _PDF.match(head):
+    elif _PDF.search(head):
         from raftchat.file_text.pdf import pieces
     else:
         from raftchat.file_text.plain import pieces

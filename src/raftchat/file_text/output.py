@@ -1,6 +1,6 @@
 """Caps a file's text, and writes and parses the child's output.
 
-That output is `BEGUN`, the beginning of the text, and after a form feed the further words, one on a line.
+That output is `BEGUN`, the beginning of the text, after a form feed the further words, one on a line, and `_END`.
 A long document uses few new words, so listing those keeps all of it findable at a fraction of its size.
 """
 
@@ -14,6 +14,8 @@ from typing import NamedTuple
 BEGUN = b"+"
 """Says that the child has started, so a later failure is the file's fault. Otherwise the child writes its error."""
 _WORDS_FOLLOW = b"\f"
+_END = b"\0"
+"""Says that the whole file was read."""
 _WORD_BYTES = 3
 """The quotation marks and the comma that a word also takes in a JSON list."""
 _WORD_MAX_CHARACTERS = 100
@@ -26,6 +28,8 @@ class Text(NamedTuple):
     beginning: str = ""
     words: tuple[str, ...] = ()
     """The words of the remaining text that the beginning lacks, each once."""
+    is_cut: bool = False
+    """Whether a limit or damage ended the reading before the file's end."""
 
 
 def capped(pieces: Iterable[str], max_bytes: int) -> Iterator[bytes]:
@@ -41,6 +45,7 @@ def capped(pieces: Iterable[str], max_bytes: int) -> Iterator[bytes]:
             yield _WORDS_FOLLOW
             yield from _new_words(chain([rest], lines), seen, max_bytes - used_bytes)
             return
+    yield _END
 
 
 def _divided(line: str, size_bytes: int) -> tuple[str, str]:
@@ -63,11 +68,13 @@ def _new_words(lines: Iterable[str], seen: set[str], left_bytes: int) -> Iterato
             if (left_bytes := left_bytes - len(data) - _WORD_BYTES) < 0:
                 return
             yield data + b"\n"
+    yield _END
 
 
 def parse(output: bytes) -> Text | None:
     """Return the text in a child's output, or None if the child has not started."""
     if not output.startswith(BEGUN):
         return None
-    beginning, _, words = output.removeprefix(BEGUN).partition(_WORDS_FOLLOW)
-    return Text(beginning.decode(errors="ignore").strip(), tuple(words.decode(errors="ignore").splitlines()))
+    beginning, _, words = output.removeprefix(BEGUN).removesuffix(_END).partition(_WORDS_FOLLOW)
+    further = tuple(words.decode(errors="ignore").splitlines())
+    return Text(beginning.decode(errors="ignore").strip(), further, is_cut=not output.endswith(_END))

@@ -39,7 +39,7 @@ def read(data: bytes, **limits: int) -> Text:
     [pdf("Größe à emporter"), docx("Größe à emporter"), "Größe à emporter".encode("cp1252")],
     ids=["pdf", "docx", "text"],
 )
-def test_each_reader_works_without_opening_a_file(data: bytes) -> None:
+def test_each_reader_works_after_the_child_is_cut_off(data: bytes) -> None:
     assert read(data) == Text("Größe à emporter")
 
 
@@ -54,7 +54,11 @@ def test_each_reader_works_without_opening_a_file(data: bytes) -> None:
     ],
 )
 def test_unreadable_file_has_no_text(data: bytes) -> None:
-    assert read(data) == Text()
+    assert read(data).beginning == ""
+
+
+def test_pdf_is_read_although_a_printer_or_web_server_has_put_lines_before_it() -> None:
+    assert read(b"%!PS ticket\nWarning: no cache\n" + pdf("invoice")) == Text("invoice")
 
 
 def test_text_that_mentions_the_signature_of_a_pdf_is_read_as_text() -> None:
@@ -63,14 +67,14 @@ def test_text_that_mentions_the_signature_of_a_pdf_is_read_as_text() -> None:
 
 def test_file_that_needs_too_much_memory_keeps_what_was_read() -> None:
     data = pdf("first", b" " * 80 * MIB, "last")
-    assert read(data, file_read_memory_max_bytes=80 * MIB) == Text("first")
+    assert read(data, file_read_memory_max_bytes=80 * MIB) == Text("first", is_cut=True)
 
 
 def test_file_that_needs_too_much_time_keeps_what_was_read() -> None:
-    assert read(slow_document(), file_read_cpu_max_s=1) == Text("first")
+    assert read(slow_document(), file_read_cpu_max_s=1) == Text("first", is_cut=True)
 
 
-def test_child_that_is_killed_from_outside_does_not_blame_the_file(monkeypatch) -> None:
+def test_child_that_is_killed_from_outside_counts_as_interrupted_and_keeps_its_text(monkeypatch) -> None:
     read_all = ConfinedChild.read
 
     async def kill_after_first_line(child: ConfinedChild, size_bytes: int) -> bytes:
@@ -81,7 +85,7 @@ def test_child_that_is_killed_from_outside_does_not_blame_the_file(monkeypatch) 
     monkeypatch.setattr(ConfinedChild, "read", kill_after_first_line)
     with pytest.raises(text_reading.Interrupted) as raised:
         read(slow_document())
-    assert raised.value.text == Text("first")
+    assert raised.value.text == Text("first", is_cut=True)
 
 
 def test_child_that_hangs_before_it_starts_is_killed_and_the_file_is_not_blamed(monkeypatch) -> None:

@@ -76,10 +76,12 @@ def test_binary_file_has_no_text() -> None:
 def test_long_text_keeps_its_beginning_and_each_further_word_once(max_bytes: int) -> None:
     words = [f"größe{number}" for number in range(24)]
     text = text_of(office, sample_files.docx(*words, *["Größe1, (needle)."] * 500), max_bytes)
-    assert [*text.beginning.split(), *text.words] == [*words, "needle"]
+    assert ([*text.beginning.split(), *text.words], text.is_cut) == ([*words, "needle"], False)
     assert 180 < len(text.beginning.encode()) <= max_bytes * 2 // 3
 
 
 def test_endless_text_is_read_only_up_to_the_cap() -> None:
     endless = (f"word{number}" for number in range(10**12))
-    assert 2000 < sum(map(len, output.capped(endless, 3000))) <= 3000
+    data = b"".join(output.capped(endless, 3000))
+    assert 2000 < len(data) <= 3000
+    assert output.parse(output.BEGUN + data).is_cut

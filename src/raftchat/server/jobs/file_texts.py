@@ -142,9 +142,11 @@ class FileTextJob:
             if self._put_off.get(file, _NEVER).interruptions + 1 < _INTERRUPTIONS_MAX:
                 raise
             text = interrupted.text
+        if text.is_cut or not text.beginning:
+            log.info("Search knows %s of a file's text", "a part" if text.beginning else "none", extra={"id": file.id})
         if shown is None or not text.beginning:
             return NoteFileText(file.id, file.digest)
-        return NoteFileText(file.id, file.digest, fields.get("Thread", 0), shown["Name"], *text)
+        return NoteFileText(file.id, file.digest, fields.get("Thread", 0), shown["Name"], text.beginning, text.words)
 
     def _text_of_twin(self, file: FileText) -> Text | None:
         """Return the text that was read when another message showed the same bytes, if there is one.

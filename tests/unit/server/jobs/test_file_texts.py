@@ -122,6 +122,16 @@ def test_typo_is_corrected_by_a_word_inside_a_file(archive: Archive, parsed: lis
     assert row["Corrections"] == {"zepelin": "Zeppelin"}
 
 
+def test_log_names_the_message_of_a_file_that_was_not_read_whole(archive: Archive, monkeypatch, caplog) -> None:
+    texts = {b"whole": Text("whole"), b"cut": Text("cut", is_cut=True), b"scan": Text()}
+    monkeypatch.setattr(text_reading, "read_in_child", AsyncMock(side_effect=lambda _, source: texts[source.read()]))
+    caplog.set_level("INFO", file_texts.__name__)
+    _, cut, scan = (share(archive, "plan.txt", data) for data in texts)
+    wait_until_read(archive, 2, without_text=1)
+    said = {each.id: each.message for each in caplog.records if each.name == file_texts.__name__}
+    assert said == {cut: "Search knows a part of a file's text", scan: "Search knows none of a file's text"}
+
+
 def test_only_administrators_see_the_progress(archive: Archive) -> None:
     assert archive.ask("GET", "/team/file-texts", archive.bob).status_code == 403
 
