@@ -161,7 +161,7 @@ class RoomClient(Client):
         return self.tries[-1]
 
     def _about_a_file(self) -> Post:
-        """Other clients post and delete, because they tell the checkers of it."""
+        """Send a command about a file's text. Posts and deletions are left to the clients that tell the checkers."""
         state = self._random.choice(self._simulation.up()).maintenance.state
         commands = about_file_texts(self._random, state, self._room().encode())
         command = self._random.choice([each for each in commands if each.kind not in (KIND_POST, KIND_DELETE)])

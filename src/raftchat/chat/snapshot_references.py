@@ -17,7 +17,7 @@ class SnapshotReferences(NamedTuple):
     oldest_table: int | None
     """The ID of the table's oldest file. It changes when a merge drops the rows that were removed."""
     file_texts: TextRows
-    """As they were at the snapshot. They name the entries that hold the text of a file."""
+    """The snapshot's rows that name the entries with the texts of files."""
 
     def texts_between(self, first_index: int, last_index: int) -> list[int]:
         """Return the entries of a range that must stay besides posts: current edits, and texts of files."""
@@ -25,7 +25,7 @@ class SnapshotReferences(NamedTuple):
         return sorted(self.changes.edits_between(*bounds) + self.file_texts.entries_between(*bounds))
 
     def count_between(self, first_index: int, last_index: int) -> tuple[int, int]:
-        """Return numbers for a range, which a later snapshot has lower if one of `texts_between` is gone."""
+        """Count a range's changes and texts of files. A later snapshot has fewer if one of `texts_between` is gone."""
         bounds = first_index, last_index
         return self.changes.count_between(*bounds), self.file_texts.count_between(*bounds)
 

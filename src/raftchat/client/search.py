@@ -33,7 +33,7 @@ class FoundConversation:
     """The thread of a result, or its message if that has no replies."""
 
     id: int
-    """Of its first message."""
+    """The ID of the conversation's first message."""
     replies: int
     posts: tuple[Found, ...]
     """Up to three, oldest first: the first message, and those that match best or its likely answer."""
@@ -50,7 +50,7 @@ class Found:
     is_note: bool = False
     """It is the room's note. `message` has its text, its last editor, and its version as the ID."""
     conversation: FoundConversation | None = None
-    """In a search by relevance, where `message` is what matches best in it."""
+    """In a search by relevance: the thread around `message`, which is its best match."""
     lacks: tuple[str, ...] = ()
     """In a search by relevance: the plain words of the query that the conversation does not have."""
     in_files: tuple[FoundInFile, ...] = ()

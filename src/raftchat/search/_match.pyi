@@ -16,7 +16,7 @@ class Records:
         """Whether `skip_damaged` or `Matcher.scan` has left out a damaged record."""
 
     def indexes(self, steps: bytes, candidates: bytes) -> list[int]:
-        """The log indexes of a run's candidates (a bit for each record). It reads only headers, and checks none."""
+        """Return the log indexes of a run's `candidates`, which has a bit for each record. No checksum is verified."""
 
     def skip_damaged(self, offset: int, index: int, size_bytes: int) -> tuple[int, int]:
         """Like `skip`, but it checks every record, and passes over damaged ones."""

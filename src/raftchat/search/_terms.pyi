@@ -4,7 +4,7 @@ def words_of(text: str) -> bytes:
     """The folded words of a text. One space if it has none."""
 
 def joined_words(text: str) -> list[tuple[bytes, int, int]]:
-    """The words and numbers that a text also has without their signs, such as ` wifi ` and ` 1250 50 `.
+    """Return the words and numbers of a text without the signs inside them, such as ` wifi ` and ` 1250 50 `.
 
     With each come its start and end in the text, in code points. They may overlap.
     """

@@ -1,4 +1,4 @@
-"""Turns a post or an edit into its terms: one string, with a space before and after each term.
+"""Turns a post, an edit or the text of a file into its terms: one string, with a space before and after each term.
 
 ` :rgeneral :uzoe hello world : ` is a post of Zoe in `general`. A word, a phrase and a prefix are all substrings of it.
 Terms that are no words begin with a colon (docs/dev/log-format.md). A lone colon ends a text, so no phrase spans two.
@@ -255,8 +255,8 @@ cdef enum:
 cdef struct Piece:
     size_t start, end
     size_t characters
-    size_t digits                       # with which it begins
-    char first, last                    # bytes of its folded text
+    size_t digits                       # the digits at its beginning
+    char first, last                    # the first and last byte of its folded text
     int joint                           # the sign after it
     size_t following                    # where that sign ends
 
@@ -318,7 +318,7 @@ cdef inline void add_span(Joined *joined, size_t start, size_t joined_end, size_
 
 
 cdef void join_number(Joined *joined, Text text, Piece first) noexcept nogil:
-    """Groups of three digits. In India, groups of two come before the last: 1,25,000."""
+    """Add the span of a number in groups of three digits. In India, groups of two come before the last: 1,25,000."""
     cdef Piece last = first, piece
     cdef size_t digits = first.digits, threes = 0
     cdef bint is_number = first.digits <= 3 and first.first != c'0' and not (
@@ -342,7 +342,7 @@ cdef void join_number(Joined *joined, Text text, Piece first) noexcept nogil:
 
 
 cdef void join_hyphenated(Joined *joined, const Piece *pieces, int count) noexcept nogil:
-    """A longer chain also has each short piece with the next: "E-Mail-Adresse" has "email"."""
+    """Add the span of a hyphenated word, and one for each short piece with the next: "E-Mail-Adresse" has "email"."""
     cdef size_t digits = 0, characters = 0
     cdef bint do_digits_meet = False
     cdef int at
@@ -368,7 +368,7 @@ cdef inline bint is_capital(char byte) noexcept nogil:
 
 
 cdef bint is_contraction(Text text, const Piece *head, const Piece *tail) noexcept nogil:
-    """Whether these are two words, which would make a third: "she'll" is no shell, and "d'une" no dune."""
+    """Whether an apostrophe parts two words that must not be joined: "she'll" is no shell, and "d'une" no dune."""
     if tail.characters == 1 and tail.first in b"dms":
         return tail.first != c's' or head.characters < 4
     if piece_is(text, tail, b"ll") or piece_is(text, tail, b"re") or piece_is(text, tail, b"ve"):
@@ -392,7 +392,7 @@ cdef bint is_abbreviation(Text text, const Piece *pieces, int count) noexcept no
 
 
 cdef inline bint may_join(Text text, size_t at) noexcept nogil:
-    """Rules out most signs by the bytes around them, such as the dots of an address."""
+    """Whether the sign at `at` may join two pieces. The bytes around it rule out most, such as an address's dots."""
     cdef char sign = text.data[at], before = byte_at(text, at - 1)
     if sign == c' ' or sign == c'_':
         return is_digit(before)
@@ -404,7 +404,7 @@ cdef inline bint may_join(Text text, size_t at) noexcept nogil:
 
 
 cdef void find_joined(Joined *joined, Text text, size_t sign) noexcept nogil:
-    """Replace `joined` by the spans of the word or number whose first sign this may be."""
+    """Replace `joined` by the spans of the word or number that has its first sign at `sign`, if there is one."""
     cdef Piece pieces[PIECES_MAX + 1]
     cdef size_t characters
     cdef int count = 1, joint
@@ -635,6 +635,12 @@ cdef inline bint equals(Text text, const char *literal) noexcept nogil:
     return text.size == strlen(literal) and memcmp(text.data, literal, strlen(literal)) == 0
 
 
+cdef void put_text(Terms *terms, Text text) noexcept nogil:
+    put_words(terms, text)
+    put(terms, b": ")
+    put_spellings(terms, text)
+
+
 cdef void put_string(Terms *terms, Text member, Text name, Text text, bint with_words) noexcept nogil:
     """A string below the message's `member`. `name`: the last name before it, at any depth."""
     text = unescape(text, terms.unescaped)
@@ -648,20 +654,9 @@ cdef void put_string(Terms *terms, Text member, Text name, Text text, bint with_
         if has_link(text):
             put(terms, b":link ")
         if with_words:
-            put_words(terms, text)
-            put(terms, b": ")
-            put_spellings(terms, text)
+            put_text(terms, text)
     elif with_words and (equals(member, b"Name") or equals(member, b"Text") or equals(member, b"Words")):
-        put_words(terms, text)          # Only the text of a file has these members.
-        put(terms, b": ")
-        put_spellings(terms, text)
-
-
-cdef void put_link_title(Terms *terms, Text title) noexcept nogil:
-    title = unescape(title, terms.unescaped)
-    put_words(terms, title)
-    put(terms, b": ")
-    put_spellings(terms, title)
+        put_text(terms, text)           # Only the text of a file has these members.
 
 
 cdef void put_value(Terms *terms, const char *at, const char *end, bint with_words) noexcept nogil:
@@ -689,7 +684,7 @@ cdef void put_value(Terms *terms, const char *at, const char *end, bint with_wor
             depth += (at[0] == c'{') - (at[0] == c'}')
             at += 1
     if with_words and link_title.size:
-        put_link_title(terms, link_title)
+        put_text(terms, unescape(link_title, terms.unescaped))
 
 
 cdef bint read_terms(Terms *terms, const Record *record, bint with_words) noexcept nogil:

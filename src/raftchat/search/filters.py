@@ -1,4 +1,4 @@
-"""The filters of a search that ask the chat state, because a message's record does not tell: `is:pinned` and the like.
+"""Applies the filters of a search that need the chat state, such as `is:pinned`. A message's record does not tell them.
 
 Does not know who may read which room.
 """
@@ -23,11 +23,11 @@ type Messages = Iterator[tuple[int, bytes]]
 
 
 class Scope(NamedTuple):
-    """Where a condition's `lists` look, and their order. They have at least the messages for which it holds."""
+    """The rooms, IDs and order for a condition's `lists`, which yield at least the messages that satisfy it."""
 
     state: ChatState
     is_wanted: Callable[[bytes], bool]
-    """Takes a room's key."""
+    """Tells by a room's key whether its messages are listed."""
     ids: range
     newest_first: bool
 
@@ -52,6 +52,8 @@ class Assigned:
 
 @dataclass(frozen=True, slots=True)
 class Pinned:
+    """The message is pinned in its room."""
+
     def holds(self, state: ChatState, key: bytes, id: int) -> bool:
         return state.conversation.is_pinned(key, id)
 
@@ -64,6 +66,8 @@ class Pinned:
 
 @dataclass(frozen=True, slots=True)
 class IsTask:
+    """The message is a done task, or an open one."""
+
     is_done: bool
 
     def holds(self, state: ChatState, key: bytes, id: int) -> bool:
@@ -96,6 +100,8 @@ class HasReaction:
 
 @dataclass(frozen=True, slots=True)
 class HasReplies:
+    """The message begins a thread that has a reply."""
+
     def holds(self, state: ChatState, key: bytes, id: int) -> bool:
         return bool(state.conversation.replies(key, id))
 

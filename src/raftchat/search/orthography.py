@@ -1,7 +1,7 @@
-"""The other ways in which people write a typed word: without its signs, with a half space, or with another nasal.
+"""Lists the other spellings of a typed word: without its signs, with a half space, or with another nasal.
 
 A text that has "Wi-Fi" also has the term `wifi` (`_terms.pyx`), so a plain word needs no other spelling and costs one
-look-up. This module is for the opposite direction. All patterns here are whole words.
+look-up. This module lets a typed "Wi-Fi" find "wifi". All patterns here are whole words.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ _HINDI_CHOICE = lazy_pattern(
     rf"((?:{_ANUSVARA}|[ङञणनम]\u094d)(?=[{''.join(_NASALS_BEFORE)}])|(?<=[\u0904-\u094c])(?:{'|'.join(_GLIDES)}))"
 )
 _HINDI_CHOICES_MAX = 2
-"""The places of one word that are varied. Each multiplies the look-ups."""
+"""How many places of one word are varied. Each multiplies the look-ups."""
 
 
 def joined_spellings(typed: str) -> list[bytes]:
@@ -56,7 +56,7 @@ def script_spellings(typed: str) -> list[bytes]:
 
 
 def _in_hindi(folded: str) -> Iterator[str]:
-    """A nasal before a consonant is a dot or a half letter, and a y between vowels may be left out."""
+    """Return a text's Hindi spellings: a nasal is a dot or a half letter, and a y between vowels may be left out."""
     pieces = _HINDI_CHOICE.split(folded, _HINDI_CHOICES_MAX)
     choices = [[piece] for piece in pieces]
     for at in range(1, len(pieces), 2):
@@ -67,7 +67,8 @@ def _in_hindi(folded: str) -> Iterator[str]:
 def spellings_across(typed: Sequence[str]) -> dict[bytes, list[bytes]]:
     """Map the patterns of typed words to those of the one word that they may make with their neighbours.
 
-    That holds for the groups of a number, as in `1 250`, and in scripts whose compounds are written in both ways.
+    Neighbours are the groups of a number, as in `1 250`, or words in Arabic script or Devanagari, whose compounds are
+    written with and without a space.
     """
     found: dict[bytes, list[bytes]] = {}
     text = " ".join(typed)

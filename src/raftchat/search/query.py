@@ -33,7 +33,7 @@ MATCHES = ("exact", "similar", "fuzzy")
 """How a word outside quotation marks may match. Each finds all that the one before it finds."""
 _NAMESAKES_MAX = 100
 _JOINED_MIN = 5
-"""The letters from which a word without its signs has forms, or begins other words: `U.S.*` must not find "user"."""
+"""A shorter word without its signs gets no other forms and no prefix match: `U.S.*` must not find "user"."""
 _QUOTES = '"“”„'
 _OTHER_QUOTATION = lazy_pattern("«[^«»]*»|»[^«»]*«|「[^「」]*」")
 """Text in guillemets or corner brackets. It is no phrase, but its words get no variants."""
@@ -48,7 +48,7 @@ _PART = lazy_pattern(
 _OF_OTHER_CHATS = lazy_pattern(
     r"(?i)(?:to|with|by|author|sender|creator|assigned):(?:me|@[\w.-]+)|(?:channel|room):#.+|(?:hasmy|during):.+"
 )
-"""Meant as a filter, which does not exist. Any other `word:` may be pasted text, such as `error:timeout`."""
+"""Filters of other chats, which are refused here. Any other `word:` may be pasted text, such as `error:timeout`."""
 _STATES: dict[str, Condition] = {"pinned": Pinned(), "open": IsTask(is_done=False), "done": IsTask(is_done=True)}
 _FILTERS_BY_OPERATOR = {"is": "is:pinned, is:open, is:done", "has": "has:file, has:link, has:replies, has::eyes:"}
 _OPERATORS = "from:, in:, mentions:, assignee:, has:, is:, thread:, on:, before:, after:"
@@ -71,7 +71,7 @@ class Clause(NamedTuple):
     maybe_typo: str = ""
     """The word as it was typed, if the last of `variants` has its corrections."""
     typed: str = ""
-    """The plain word that it stands for, which a ranked result may lack. Empty if it is quoted, negated or a filter."""
+    """The plain word behind this clause, which a ranked result may lack. Empty if quoted, negated or a filter."""
 
     @property
     def is_text(self) -> bool:
@@ -92,7 +92,7 @@ class Query:
     not_by: str | None = None
     """An author's exact name. A clause could not tell Zoe from Zoé."""
     filters: list[Filter] = field(default_factory=list)
-    """All must hold too (`filters.passes`)."""
+    """The conditions on the chat state, which all must hold too (`filters.passes`)."""
     typed: list[str] = field(default_factory=list)
     """The plain words, in the order of typing."""
     text: str = field(default="", compare=False)
@@ -109,7 +109,7 @@ class Query:
 
     @property
     def strict_clauses(self) -> list[Clause]:
-        """The clauses that hold in each order of results."""
+        """The clauses that a ranked result must satisfy too: quoted and excluded words, and operators."""
         return [clause for clause in self.clauses if not clause.typed]
 
 
@@ -223,7 +223,7 @@ class _Parser:
         self._alternatives: dict[str, list[bytes]] = {}
         """A message has one author and one room, so several of them mean any."""
         self._assignees: list[Assigned] = []
-        """The same holds for a task's assignee."""
+        """A task has one assignee, so several of them also mean any."""
 
     def resolve(self, name: str) -> Account | None:
         account = self._state.accounts.resolve(name)
@@ -236,7 +236,7 @@ class _Parser:
         self._query.clauses += _clauses_for(text)
 
     def plain_word(self, typed: str, match: str, with_neighbours: Sequence[bytes] = ()) -> None:
-        """`with_neighbours`: the patterns of the words that it may be a part of, with the typed words around it."""
+        """Add an unquoted word. `with_neighbours`: patterns of the words that it forms with those around it."""
         others = [*joined_spellings(typed), *script_spellings(typed), *with_neighbours]
         self._query.clauses += [clause._replace(typed=typed) for clause in _clauses_for(typed, match, others)]
         self._query.typed.append(typed)
@@ -286,7 +286,7 @@ class _Parser:
         return condition
 
     def _assigned(self, value: str) -> Assigned:
-        """A hidden account is refused like a missing one. A guest is not told which accounts exist."""
+        """Return the condition of `assignee:`. A hidden account is refused like a missing one. Guests get no error."""
         named = self._me() if value.lower() == "me" else self.resolve(value.removeprefix("@"))
         accounts = [named] if named else self._shown_as(value)
         if not accounts and self._account is not None:
@@ -431,7 +431,7 @@ def marks(text: str, clauses: Sequence[Clause]) -> list[list[int]]:
 def _joined_places(
     text: str, patterns: set[bytes], variants: Sequence[Variants], marked: Sequence[tuple[int, int]]
 ) -> list[tuple[int, int]]:
-    """Start and end of the words that match without their signs. Of "Wi-Fi", `wi*` has `marked` enough already."""
+    """Return where words match without their signs. A prefix adds none that is `marked`: `wi*` marks only "Wi"."""
     whole, starts = tuple(each for each in patterns if each.endswith(b" ")), tuple(patterns)
     places: list[tuple[int, int]] = []
     for number, (words, start, end) in enumerate(sorted(joined_words(text), key=lambda each: each[1:])):

@@ -12,7 +12,7 @@ from raftchat.chat.team.settings import ChangeTeamSettings
 
 
 def about_file_texts(random, state, key):
-    """Commands to choose from, as workers write them. `state` may be stale."""
+    """Return commands to choose from, as workers write them. `state` may be stale."""
     texts, references, digest = state.files.texts, state.files.references, random.choice("abc") * 64
     found = [
         Command(KIND_POST, key, encode_post("nobody", "", {"Files": [attachment(digest, "plan.pdf", 5)]})),

@@ -174,7 +174,7 @@ def test_filter_alone_reads_only_its_results_and_no_cursor_is_a_hidden_message(
     assert set(read) == set(wanted)
 
 
-def test_removed_room_is_not_listed_in_a_new_one_of_its_name(history: History) -> None:
+def test_pins_and_reactions_of_a_removed_room_are_not_found_in_a_new_one_of_its_name(history: History) -> None:
     ada, old = account(history, "ada"), history.post("old")
     for command in (pin(b"hall", old, ada), react(b"hall", old, ada, "👀"), remove_room(b"hall")):
         history.commit(command)

@@ -79,7 +79,7 @@ def test_words_may_stand_in_the_message_and_in_any_of_its_files(history: History
     assert find("acme", in_files=False) == []
 
 
-def test_filters_judge_the_message_and_excluded_words_also_its_files(history: History, find) -> None:
+def test_filters_apply_to_the_message_and_excluded_words_also_to_its_files(history: History, find) -> None:
     first = share(history, "the contract", "Acme https://example.org")
     reply = share(history, "a draft", "Acme again", user="yan", Thread=first)
     assert find("acme from:yan") == find(f"acme thread:{first}") == find("acme -contract") == [reply]
@@ -159,7 +159,9 @@ REMOVALS = {
 
 @pytest.mark.parametrize("is_read_first", [True, False])
 @pytest.mark.parametrize("removal", REMOVALS)
-def test_text_is_not_found_without_its_file(history: History, find, removal: str, is_read_first: bool) -> None:
+def test_text_is_not_found_after_its_file_is_removed_or_the_setting_is_off(
+    history: History, find, removal: str, is_read_first: bool
+) -> None:
     id = (share if is_read_first else attach)(history, "", "acme")
     REMOVALS[removal](history, id)
     read(history, id, "acme")

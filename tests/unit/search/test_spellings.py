@@ -122,7 +122,7 @@ def test_spelling_inside_a_text_is_marked(
         ("अन्य", "अंय"),
     ],
 )
-def test_other_word_or_number_is_not_found(history: History, query: str, texts: str) -> None:
+def test_word_or_number_that_only_looks_alike_is_not_found(history: History, query: str, texts: str) -> None:
     for text in texts.split("|"):
         history.post(text)
     scanned = history.find(query)

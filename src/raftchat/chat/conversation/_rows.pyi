@@ -44,9 +44,10 @@ class Rows:
         """The highest of the message's rows; 0 without any."""
 
     def tagged(self, room: int, tags: frozenset[int], start: int, stop: int, reverse: bool, budget: int) -> list[int]:
-        """The messages from `start` to below `stop` that have a row with one of the tags. Empty only if there is none.
+        """Return the first messages from `start` to below `stop` that have a row with one of the tags.
 
-        After about `budget` rows it ends with the message that it has reached, whatever its tags.
+        After about `budget` rows, the list ends with the message that was reached, whatever its tags. So the list is
+        empty only if the range has no more such messages.
         """
 
     def messages(self, room: int) -> Iterator[int]:

@@ -143,7 +143,7 @@ class Conversation(TablePart):
         return self.rows.has(self._room_of(key, message_id), message_id, PINNED, 0)
 
     def emoji(self) -> Iterable[str]:
-        """At least all emoji with which anybody has reacted, in any room."""
+        """Return the emoji of all reactions in all rooms, and perhaps some that are no longer used."""
         return self._tags
 
     def replies(self, key: bytes, root: int) -> Sequence[int]:
@@ -151,15 +151,15 @@ class Conversation(TablePart):
         return self.rows.others(self._room_of(key, root), root, REPLY)
 
     def maybe_with_replies(self, key: bytes, ids: range, *, reverse: bool) -> Iterator[int]:
-        """Yield a room's messages among `ids` that have replies, and now and then another, so that no step is long."""
+        """Yield a room's messages among `ids` that have replies. Others come between, so that no step takes long."""
         return self._tagged(key, lambda: [REPLY], ids, reverse)
 
     def maybe_with_reaction(self, key: bytes, emoji: Iterable[str], ids: range, *, reverse: bool) -> Iterator[int]:
-        """Yield a room's messages among `ids` that have one of these reactions, and now and then another."""
+        """Yield a room's messages among `ids` that have one of these reactions. Some without any come between."""
         return self._tagged(key, lambda: filter(None, map(self._tags.get, emoji)), ids, reverse)
 
     def _tagged(self, key: bytes, tags: Callable[[], Iterable[int]], ids: range, reverse: bool) -> Iterator[int]:
-        """The state may change between two batches, and with it the numbers of rooms and emoji."""
+        """Yield `Rows.tagged` in batches. `tags` is called for each, because emoji may get other numbers meanwhile."""
         start, stop, budget = max(1, ids.start, self._dead.below(key)), ids.stop, _FIRST_BATCH_ROWS
         while start < stop and (wanted := frozenset(tags())):
             if not (found := self.rows.tagged(self.rooms.get(key, 0), wanted, start, stop, reverse, budget)):

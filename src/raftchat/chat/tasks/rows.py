@@ -84,12 +84,12 @@ class TaskRows:
         return ((id, key) for id, key in rows if not self._dead.has(key, id))
 
     def within(self, key: bytes, ids: range, *, is_done: bool, reverse: bool) -> Iterator[int]:
-        """The IDs among `ids` of a room's open or done tasks."""
+        """Yield the IDs among `ids` of a room's open tasks, or of its done ones."""
         start = max(ids.start, self._dead.below(key))
         return (id for (id,) in self._in_room.scan(key, is_done, start=(start,), stop=(ids.stop,), reverse=reverse))
 
     def assigned_to(self, account: int, ids: range, *, is_done: bool, reverse: bool) -> Iterator[tuple[int, bytes]]:
-        """ID and room key of an assignee's open or done tasks among `ids`."""
+        """Yield the ID and room key of an assignee's open tasks among `ids`, or of the done ones."""
         prefix = account, Role.ASSIGNEE, is_done
         rows = self._of_account.scan(*prefix, start=(ids.start,), stop=(ids.stop,), reverse=reverse)
         return ((id, key) for id, key in rows if not self._dead.has(key, id))
