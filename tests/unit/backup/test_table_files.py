@@ -254,6 +254,10 @@ def test_each_part_is_refilled_from_its_remaining_rows(tmp_path: Path) -> None:
     assert lost_rows.salvage_rows(state, lost, reader, [], has_gaps=False, spill=lambda: None) == []
     assert state.encode() == before
 
+    lost = [LostKeys(bytes([Space.TEXT_OF_FILE]), bytes([Space.TEXT_OF_FILE + 1]))]
+    lost_rows.salvage_rows(state, lost, reader, [], has_gaps=False, spill=lambda: None)
+    assert state.files.texts.unlisted_below > state.applied_index, "lost texts of files must be read again"
+
 
 def test_salvage_knows_every_keyspace() -> None:
     parts = [part for part in ChatState().parts() if isinstance(part, TablePart)]

@@ -133,6 +133,14 @@ def test_file_is_judged_with_the_present_text_of_its_message(history: History, f
     assert (find("acme final"), find("acme draft")) == ([id], [])
 
 
+def test_file_keeps_its_text_when_an_edit_removes_the_picture_of_a_link(history: History) -> None:
+    card = {"URL": "https://news.test/", "Host": "news.test", "Title": "News", "Picture": attachment("ab" * 32, "a", 5)}
+    id = share(history, "https://news.test/", "Acme", LinkPreview=card)
+    assert len(history.state.files.references) == 2
+    history.edit(id, "final")
+    assert (len(history.state.files.references), len(history.state.files.texts.of_message(id))) == (1, 1)
+
+
 def test_pages_follow_the_messages_however_late_their_files_were_read(history: History, find) -> None:
     ids = [attach(history, "", "acme") if number % 2 else history.post("acme") for number in range(6)]
     for id in reversed(ids[1::2]):
