@@ -59,6 +59,7 @@ QUERIES = [
     "budget has:file",
     "printer has:replies",
     "in:hall",
+    "memo toner",
 ]
 
 
@@ -88,9 +89,8 @@ class Twin:
             self._write_readable()
         for room, random in ("lab", self._story), (NAME, self._secrets):
             self._append(SetNote(_text(self._secrets)).command(room.encode()))
-            self._shared(
-                self._append(SetNote(_text(random), self.team.worker.raft.log.last_index).command(room.encode()))
-            )
+            note = SetNote(f"memo {_text(random)}", self.team.worker.raft.log.last_index)
+            self._shared(self._append(note.command(room.encode())))
         for command in self._removals:
             self._append(command)
         self.team.worker.raft.commit()
