@@ -36,6 +36,33 @@ def test_a_tab_that_is_left_alone_keeps_few_messages(page: Page, node: Node, fol
         assert page.locator(".message").count() <= NODES_MAX
 
 
+# As on a slow device, the page takes only ten of the socket's waiting messages between two frames.
+BACKLOG = """
+  let socket;
+  window.WebSocket = new Proxy(WebSocket, { construct: (Real, given) => (socket = new Real(...given)) });
+  window.drawsOfBacklog = async (count) => {
+    let draws = 0;
+    new MutationObserver(() => draws++).observe(document.getElementById("log"), { childList: true, subtree: true });
+    for (let n = 1; n <= count; n++) {
+      const Post = { ID: 1e6 + n, PostedAt: new Date(), User: "Ada", Message: `number ${n}` };
+      socket.dispatchEvent(new MessageEvent("message", { data: JSON.stringify({ RoomName: "general", Post }) }));
+      if (n % 10 === 0) await new Promise(requestAnimationFrame);
+    }
+    return draws;
+  };
+"""
+
+
+@pytest.mark.sampled(group="short")
+def test_a_backlog_of_messages_is_drawn_once_for_each_hundred(new_context: NewContext, node: Node) -> None:
+    node.must_post("general", "before")
+    page = new_context().pages[0]
+    page.add_init_script(BACKLOG)
+    expect(visit(page, node).locator(".message")).to_have_count(1)
+    assert page.evaluate("drawsOfBacklog(250)") == 2
+    expect(page.locator(".message").nth(250)).to_be_in_viewport()
+
+
 # What a screen reader is told of: what comes into a part of the page that is live.
 ANNOUNCED = """() => {
   window.announced = [];

@@ -26,6 +26,7 @@ const PRELOAD_PX = 900;
 const GLIMPSE_PX = 20; // a row of which less is in view was not seen
 const LINKED_AHEAD = 10; // rows out of view whose links are read, so that their quotes push nothing aside later
 const TARGET_AT = 1 / 4; // of the view's height, from the top
+const UNDRAWN_MAX = 100; // messages of a burst that wait for one draw
 const MARKED_MS = 4000;
 const TOAST_MS = 2500;
 
@@ -60,7 +61,9 @@ export class RoomView {
   #openedRoom = null;
   #isPartial = false; // only the rows in view are drawn
   #placedTop = 0; // scrollTop when the page last placed the view
-  #drawSoon = soon(() => this.#lifetime.signal.aborted || this.#draw());
+  #arrived = 0; // live messages since the last frame
+  #undrawn = 0; // and since the last draw
+  #drawSoon = soon(() => this.#lifetime.signal.aborted || this.#drawOrWait());
   #drawRestSoon = soon(() => {
     this.#isPartial = false;
     if (!this.#lifetime.signal.aborted) this.#draw();
@@ -122,7 +125,10 @@ export class RoomView {
     resizes.observe(this.#scroll);
     this.#cleanups = [
       () => resizes.disconnect(),
-      this.#timeline.on(this.#drawSoon),
+      this.#timeline.on(({ history }) => {
+        if (!history) this.#arrived += 1;
+        this.#drawSoon();
+      }),
       this.#options.composer?.onEdit(this.#drawSoon),
       this.#store.on("account", this.#drawSoon),
       this.#store.on("identified", this.#drawSoon),
@@ -177,6 +183,17 @@ export class RoomView {
       <button class="newest" id="${prefix}newest" type="button"
         ?hidden=${!this.#offersEnd}
         @click=${() => this.#jumpToEnd()}>${this.#newBelowText || t("Jump to latest")} ↓</button>`;
+  }
+
+  // The browser interrupts a backlog of messages for each frame, and a draw costs as much as a hundred arrivals. So a
+  // slow device that drew at each frame would hardly catch up.
+  #drawOrWait() {
+    this.#undrawn += this.#arrived;
+    const waits = this.#arrived > 1 && this.#undrawn < UNDRAWN_MAX && !this.#timeline.show;
+    this.#arrived = 0;
+    if (waits) return this.#drawSoon();
+    this.#undrawn = 0;
+    return this.#draw();
   }
 
   #draw() {
