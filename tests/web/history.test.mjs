@@ -125,6 +125,21 @@ const hasNoHole = (store, last) => {
   assert.equal(all.at(-1), last);
 };
 
+for (const [burst, following] of [[300, true], [380, true], [380, false]]) {
+  test(`older messages that ${burst} new ones overtake leave no hole and keep the newest, if the reader ${following ? "follows the end" : "has just scrolled up"}`, async () => {
+    const { chat, store, session } = page(500);
+    await session.open("here");
+    const asked = held(chat);
+    store.timeline.following = true;
+    store.timeline.loadOlder();
+    for (let n = 0; n < burst; n++) session.receive("here", chat.post("here"));
+    store.timeline.following = following;
+    await asked[0].answer();
+    hasNoHole(store, 500 + burst);
+    assert.deepEqual([store.timeline.window.hasNewer, store.timeline.loading], [false, false]);
+  });
+}
+
 test("what comes while the newest page is on its way is there with it", async () => {
   const { chat, store, session } = page(500);
   await session.open("here", 300);

@@ -385,7 +385,12 @@ export class History {
   async loadOlder() {
     const { window, loading } = this.#timeline;
     if (loading || !window.hasOlder || this.#standIn.isShown) return;
-    await this.#extend({ before: window.first }, (page) => window.prepend(page.messages, page.hasOlder, page.index));
+    const { first, last } = window;
+    await this.#extend({ before: first }, (page) => {
+      // Arrivals may have filled the window meanwhile, or pushed out the messages that the page adjoins.
+      const keepsEnd = this.#timeline.following && window.last !== last;
+      if (window.first === first) window.prepend(page.messages, page.hasOlder, page.index, keepsEnd);
+    });
   }
 
   async loadNewer() {

@@ -64,10 +64,12 @@ export class MessageWindow {
     this.#join(hasNewer, index);
   }
 
-  prepend(messages, hasOlder, index) {
+  // What does not fit is dropped at the end, unless `keepsEnd`.
+  prepend(messages, hasOlder, index, keepsEnd = false) {
     const first = this.messages.length ? this.first : Infinity;
     this.messages = [...this.#withChanges(messages, index).filter(({ ID }) => ID < first), ...this.messages];
     this.hasOlder = hasOlder;
+    if (keepsEnd) this.#dropOldest();
     if (this.messages.length > this.#max) {
       this.messages.length = this.#max;
       this.hasNewer = true;
