@@ -18,6 +18,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
 from raftchat.config import Config
+from tests.nodes.frames import next_frame
 from tests.support.nodes.checker import check
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.load import Load
@@ -53,7 +54,7 @@ def revoke_tokens(three_nodes: Cluster) -> list[Span]:
             connect(urls[2]) as by_frame,
         ):
             by_frame.send(json.dumps({"Token": token}))
-            assert "Login" in json.loads(by_frame.recv(5))
+            assert "Login" in next_frame(by_frame, 5)
             assert clients[2].post("/logout", headers=headers).status_code == 204
             began_s = time.monotonic()
             for client in clients:
@@ -61,7 +62,7 @@ def revoke_tokens(three_nodes: Cluster) -> list[Span]:
                 wait_for("refused", refused, 60, 0.002)
             for stream in (by_header, by_cookie, by_frame):
                 with pytest.raises(ConnectionClosed) as closed:
-                    stream.recv(5)
+                    next_frame(stream, 5)
                 assert closed.value.rcvd is not None
                 assert closed.value.rcvd.code == 1008
             took.append((began_s, time.monotonic()))

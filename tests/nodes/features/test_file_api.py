@@ -21,6 +21,7 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat.client import Client
+from tests.nodes.frames import next_frame
 from tests.support.nodejs import NODEJS
 from tests.support.nodes.cluster import HOST, Cluster, Node, with_limits
 from tests.support.nodes.files import PNG, Person, code, path_of
@@ -35,6 +36,7 @@ UPLOAD_MAX_BYTES = 40 << 20
 def node() -> Iterator[Node]:
     with Cluster(1, "--max-upload", "40MiB") as cluster:
         with_limits(cluster[1], unposted_max=5, request_header_timeout_ms=2_000, retention_interval_ms=200)
+        with_limits(cluster[1], socket_heartbeat_ms=50)  # A test that trips over a heartbeat then fails every time.
         cluster.start()
         httpx2.post(f"{cluster[1].url}/users", json={"User": "zoe", "Password": PASSWORD, "Role": "admin"})
         yield cluster[1]
@@ -232,11 +234,11 @@ def test_the_cookie_uploads_only_from_the_own_origin(node: Node, guest: Person) 
 
 def test_avatars_and_the_logo(node: Node, zoe: Person, guest: Person) -> None:
     with Person(node, account(node, "ida")) as ida, connect(f"{node.url.replace('http', 'ws')}/ws?pictures=true") as ws:
-        assert json.loads(ws.recv(30)) == {"Pictures": {"Logo": None, "Avatars": {}, "MaxUpload": UPLOAD_MAX_BYTES}}
+        assert next_frame(ws, 30) == {"Pictures": {"Logo": None, "Avatars": {}, "MaxUpload": UPLOAD_MAX_BYTES}}
         assert code(ida.put("/me/avatar", content=b"<svg/>")) == (422, "picture_invalid")
         assert code(ida.put("/me/avatar", content=PNG + bytes(512 << 10))) == (413, "file_too_large")
         digest = ida.put("/me/avatar", content=PNG + b"ida").json()["Hash"]
-        assert json.loads(ws.recv(30))["Pictures"]["Avatars"] == {"ida": digest}
+        assert next_frame(ws, 30)["Pictures"]["Avatars"] == {"ida": digest}
         assert [who.put("/team/logo", content=PNG).status_code for who in (guest, ida, zoe)] == [401, 403, 200]
         assert [who.delete("/users/ida/avatar").status_code for who in (guest, ida, zoe)] == [401, 403, 204]
         ida.put("/me/avatar", content=PNG + b"new")
