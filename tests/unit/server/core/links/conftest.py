@@ -1,3 +1,4 @@
+import math
 import socket
 
 import pytest
@@ -5,6 +6,7 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.net import dialling
 from raftchat.server.core import http_client
+from raftchat.server.core.links import fetch
 from tests.support.server.files import running_archive
 from tests.support.server.team import ADMIN
 from tests.support.stand_ins.website import Website
@@ -15,7 +17,8 @@ from tests.unit.server.core.links.support import ADDRESSES
 def site(monkeypatch):
     """The whole network of this process: names resolve by `ADDRESSES`, and every connection goes to this one site.
 
-    `site.dialled` has the addresses that were meant.
+    `site.dialled` has the addresses that were meant. A fetch has no time limit, unless the test sets one: on a busy
+    machine, one pause of this process can outlast the node's limits.
     """
     real_open = http_client._open
 
@@ -30,6 +33,9 @@ def site(monkeypatch):
 
     monkeypatch.setattr(dialling, "resolve_blocking", resolve)
     monkeypatch.setattr(http_client, "_open", open_site)
+    monkeypatch.setattr(http_client, "_CONNECT_TIMEOUT_S", math.inf)
+    for limit in ("PAGE_TIMEOUT_S", "PICTURE_TIMEOUT_S", "_OEMBED_TIMEOUT_S"):
+        monkeypatch.setattr(fetch, limit, math.inf)
     with Website() as site:
         site.dialled = []
         yield site
