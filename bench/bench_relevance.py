@@ -35,8 +35,7 @@ from bench.bench_search import PAGE, USERS, store, tell
 from bench.corpus import Corpus
 from raftchat import _log
 from raftchat.chat.messages.message import encode_post
-from raftchat.search.query import QUERY_MAX_CHARACTERS, parse
-from raftchat.search.ranking import Ranking
+from raftchat.search.query import QUERY_MAX_CHARACTERS
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.storage.search_history import History
 from tests.support.waiting import wait_for
@@ -63,15 +62,7 @@ def our_ranker(log: History, threads: list[dict[str, Any]]) -> Ranker:
             log.post(reply, ReplyTo=root, Thread=root)
     log.seal()
 
-    def rank(question: str) -> list[str]:
-        query = parse(question, log.state, match="similar", is_ranked=True)
-        ranking = Ranking(
-            log.reader, log.state, query, log.state.rooms, bool, replies=log.state.conversation.replies, before=2**62
-        )
-        deque(ranking.steps(0, PAGE), 0)
-        return [names[root] for _, root in ranking.found]
-
-    return rank
+    return lambda question: [names[root] for root in log.rank(question, PAGE)]
 
 
 def fts5_ranker(threads: list[dict[str, Any]]) -> Ranker:

@@ -15,6 +15,7 @@
 | `listed.py` | searches among the messages that a filter lists, without the log's index |
 | `in_files.py`, `file_passages.py` | find messages by the text inside their files, and quote that |
 | `ranked_words.py`, `_passages.pyx`, `passage_search.py` | collect the texts that have any word of a query |
+| `_proposals.pyx`, `combinations.py` | find the conversations of all history in which those words come together |
 | `_scores.pyx`, `conversations.py`, `ranking.py` | order conversations by relevance |
 | `notes.py` | searches the notes of rooms, which are not in the log |
 | `keyword_patterns.py`, `inflection.py` | turn a keyword into the phrases that ring for it |

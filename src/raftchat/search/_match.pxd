@@ -24,7 +24,7 @@ cdef class Records:
 cdef class Matcher:
     cdef Terms terms
     cdef list clauses
-    cdef bint with_words, of_files
+    cdef bint with_words
     cdef uint64_t first_id, last_id
 
     cdef bint has(self, bytes pattern) noexcept

@@ -1,6 +1,6 @@
 """Counts the words of a query in records. A set of words has a bit for each."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Final, final
 
 from raftchat.search._match import Matcher
@@ -14,20 +14,21 @@ class Passage:
 
     key: Final[bytes]
     entry: Final[int]
-    """The post, edit or text of a file."""
+    """The index of the post, the edit or the file's text in the log."""
     id: int
-    """Of the message. It is 0 for an edit or a file, until somebody who knows the state sets it."""
+    """The message's ID. For an edit or a file, it is 0 until the search has looked it up in the chat state."""
     time_ms: Final[int]
-    """Of the entry."""
+    """When the entry was written."""
     author: Final[int]
-    """A hash of the name."""
+    """A hash of the author's name."""
     words: Final[int]
+    """The set of the query's words that the text has."""
     length: Final[int]
-    """In words."""
+    """The number of all words in the text."""
     is_file: Final[bool]
     is_excluded: Final[bool]
     counts: bool
-    """Whether the message satisfies the filters."""
+    """Whether the message satisfies the query's filters, so that its words count."""
 
     @property
     def root(self) -> int:
@@ -39,20 +40,31 @@ class Quotas:
 
     def __init__(self, quotas: dict[int, int]) -> None: ...
     def open(self) -> list[int]:
-        """Return the sets that have not used up their quota."""
+        """Return the sets of words that have not used up their quota."""
 
     def take(self, passages: list[Passage]) -> list[Passage]:
-        """Return the passages that have all words of a set that is open when their turn comes."""
+        """Charge the passages, in order, to each set whose words they have. Return those that found a quota left."""
 
 @final
 class WordCounter(Matcher):
-    """Its hits are passages that count, are not excluded, and have an open set of words."""
+    """Turns records into passages. A hit satisfies the filters, has no excluded word, and has wanted words."""
 
     def __init__(self, words: Sequence[Clause], filters: Sequence[Clause], exclusions: Sequence[Clause]) -> None:
-        """It has no hits before `look_for`."""
+        """No record is a hit until `look_for` has said which words are wanted."""
 
-    def look_for(self, quotas: Quotas, floors: dict[bytes, int], first_id: int, last_id: int, of_files: bool) -> None:
-        """Look in the rooms with these keys, from their floors on: at posts in a range and at edits, or at files."""
+    def look_for(
+        self,
+        quotas: Quotas,
+        floors: dict[bytes, int],
+        ids: range,
+        combined: int,
+        wants_file: Callable[[int], object] | None,
+    ) -> None:
+        """Look at the posts with these IDs and at all edits, in the rooms with these keys from their floors on.
+
+        A text with one of the `combined` words is a hit even without a quota. With `wants_file`, look instead at the
+        texts of files whose entries it accepts.
+        """
 
     def read(self, record: bytes, entry: int, id: int, time_ms: int) -> Passage:
-        """Return the passage of a record, stamped or not, whatever words it has."""
+        """Return the passage of a record, whatever words it has. Its index and time are given, and need no stamp."""

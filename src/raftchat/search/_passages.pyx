@@ -21,17 +21,25 @@ from raftchat.search.variants import JUDGED_MAX
 cdef enum:
     OPENING_WORDS = 12
     NEAR_WORDS = 3
-    WORDS_PER_COST = 32
+    WORDS_PER_COST = 32                 # A text uses 1 of a quota, and 1 more for so many words.
     LANES_MAX = WORDS_MAX + 2
+    PAIR_BITS = 12
 
 cdef HashFunction hash_of = hash_function()
 
 cdef struct Needle:
     const char *text
     size_t size
-    uint32_t following                  # the next one with the same two first bytes, + 1
+    uint32_t following                  # the next one whose two first bytes have the same hash, + 1
     uint32_t word
     int variants                        # its place in `judges`, or -1 for a pattern
+
+
+cdef inline size_t pair_at(const char *text) noexcept:
+    """Return a hash of two bytes."""
+    cdef uint16_t pair
+    memcpy(&pair, text, 2)
+    return <uint32_t>(pair * 0x9E3779B1U) >> 32 - PAIR_BITS
 
 
 @cython.final
@@ -86,11 +94,15 @@ cdef class WordCounter(Matcher):
     cdef list words, exclusions, judges
     cdef dict floors
     cdef Quotas quotas
+    cdef uint64_t combined              # the words that are wanted even without a quota
+    cdef object wants_file              # None if messages are looked for
     cdef Passage passage                # the next to be filled
     cdef const char *author_term        # in the terms that were read last
     cdef Needle *needles
     cdef uint32_t needle_count
-    cdef uint32_t *first_needles        # by two bytes: the first needle that begins with them, + 1
+    # By the hash of two bytes: the first needle that begins with them, + 1, and a bit for each third byte, modulo 32.
+    cdef uint32_t first_needles[1 << PAIR_BITS]
+    cdef uint32_t third_bytes[1 << PAIR_BITS]
     cdef uint32_t last_places[WORDS_MAX]
     cdef Py_ssize_t judged[WORDS_MAX]
 
@@ -102,8 +114,7 @@ cdef class WordCounter(Matcher):
         self.floors, self.quotas = {}, Quotas({})
         count = sum([len(word.patterns) + sum([len(each.needles) for each in word.variants]) for word in self.words])
         self.needles = <Needle *>calloc(count + 1, sizeof(Needle))
-        self.first_needles = <uint32_t *>calloc(1 << 16, sizeof(uint32_t))
-        if self.needles == NULL or self.first_needles == NULL:
+        if self.needles == NULL:
             raise MemoryError
         for number, word in enumerate(self.words):
             for variants in word.variants:
@@ -116,21 +127,20 @@ cdef class WordCounter(Matcher):
 
     def __dealloc__(self):
         free(self.needles)
-        free(self.first_needles)
 
     cdef int add_needle(self, bytes text, uint32_t word, int variants) except -1:
-        cdef uint16_t pair
         if len(text) < 2:
             raise ValueError("a pattern has at least two bytes")
-        memcpy(&pair, <const char *>text, 2)
+        cdef size_t pair = pair_at(text)
+        self.third_bytes[pair] |= 1U << (text[2] & 31) if len(text) > 2 else ~0U
         self.needles[self.needle_count] = Needle(text, len(text), self.first_needles[pair], word, variants)
         self.needle_count += 1
         self.first_needles[pair] = self.needle_count
         return 0
 
-    def look_for(self, Quotas quotas not None, dict floors not None, uint64_t first_id, uint64_t last_id, bint of_files):
-        self.quotas, self.floors = quotas, floors
-        self.first_id, self.last_id, self.of_files = first_id, last_id, of_files
+    def look_for(self, Quotas quotas not None, dict floors not None, ids, uint64_t combined, wants_file):
+        self.quotas, self.floors, self.combined, self.wants_file = quotas, floors, combined, wants_file
+        self.first_id, self.last_id = ids.start, ids.stop - 1
 
     def read(self, bytes record not None, uint64_t entry, uint64_t id, uint64_t time_ms):
         if sizes_fault(<const Record *>PyBytes_AS_STRING(record), len(record)) != FINE:
@@ -143,13 +153,14 @@ cdef class WordCounter(Matcher):
 
     cdef int examine(self, const Record *record, list hits) except -1:
         cdef bint is_post = record.kind == KIND_POST_ and self.first_id <= record.index <= self.last_id
-        if not (record.kind == KIND_FILE_TEXT_ if self.of_files else is_post or record.kind == KIND_EDIT_):
+        cdef bint of_files = self.wants_file is not None
+        if not (record.kind == KIND_FILE_TEXT_ if of_files else is_post or record.kind == KIND_EDIT_):
             return 0
         key = (<const char *>record + HEADER_BYTES)[:record.key_size]
         floor = self.floors.get(key)
-        if floor is not None and record.index >= <uint64_t>floor:
+        if floor is not None and record.index >= <uint64_t>floor and (not of_files or self.wants_file(record.index)):
             self.count_words(record)
-            if self.quotas.wants(self.passage.words):
+            if self.passage.words & self.combined or self.quotas.wants(self.passage.words):
                 passage = self.finish(record, key)
                 if passage.counts and not passage.is_excluded:
                     hits.append(passage)
@@ -178,21 +189,20 @@ cdef class WordCounter(Matcher):
         if self.passage is None or self.passage.words:
             self.passage = Passage.__new__(Passage)
         cdef const char *terms = self.terms.data
-        cdef const uint32_t *first_needles = self.first_needles
-        cdef size_t at
+        cdef size_t at, pair
         cdef uint32_t place = 0
-        cdef uint16_t pair
-        cdef bint is_space
+        cdef bint is_space, is_field
         self.passage.thread, self.author_term = 0, NULL
         memset(self.judged, 0, len(self.words) * sizeof(Py_ssize_t))
         for at in range(self.terms.size - 1):
-            memcpy(&pair, terms + at, 2)
             is_space = terms[at] == c' '
-            place += is_space & (terms[at + 1] != c':')
-            if pair == c' ' | c':' << 8:
+            is_field = is_space & (terms[at + 1] == c':')
+            place += is_space ^ is_field
+            if is_field:
                 self.note_field(terms + at)
-            if first_needles[pair]:
-                self.try_needles(first_needles[pair], at, place)
+            pair = pair_at(terms + at)
+            if self.third_bytes[pair] >> (terms[at + 2] & 31) & 1:
+                self.try_needles(self.first_needles[pair], at, place)
         self.passage.length = place
         return 0
 

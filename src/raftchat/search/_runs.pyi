@@ -1,7 +1,7 @@
 """The tables of one run of a term index (docs/dev/log-format.md, "Term index")."""
 
-from collections.abc import Callable
-from typing import Final, NamedTuple
+from collections.abc import Callable, Iterable
+from typing import Final, NamedTuple, final
 
 from raftchat._log import Mapped
 from raftchat.search.variants import Variants
@@ -23,7 +23,7 @@ class Tables(NamedTuple):
     directory: bytes
     steps: bytes
     blocks: bytes
-    """Their filters follow them."""
+    """Their filters and the table of roots follow them."""
 
 def build_tables(segment: Mapped, offset: int, end: int) -> Tables:
     """Index the records between two offsets, or fewer if they have very many terms.
@@ -31,13 +31,26 @@ def build_tables(segment: Mapped, offset: int, end: int) -> Tables:
     Works at low priority and without the GIL. Raises CorruptLog, OSError.
     """
 
-def read_filters(directory: bytes, read: Callable[[int, int], bytes]) -> bytes:
-    """Read the filters that follow a run's blocks. Raises Damaged."""
+def sorted_keys(terms: Iterable[bytes]) -> bytes:
+    """Return terms in the form and the order in which a run has them."""
 
-def look_up_variants(
-    directory: bytes, read: Callable[[int, int], bytes], records: int, filters: bytes, variants: Variants
-) -> int:
-    """Like `look_up`, for any variant of a word. With empty `filters`, a search inside words reads every block."""
+@final
+class Lookup:
+    """Looks terms up in one run. A result has a bit for each of the run's records. Everything raises Damaged."""
 
-def look_up(directory: bytes, read: Callable[[int, int], bytes], records: int, term: bytes, is_prefix: bool) -> int:
-    """A set of bits: the run's records that may have the term. `read(offset, size)` reads blocks. Raises Damaged."""
+    def __init__(
+        self, directory: bytes, read: Callable[[int, int], bytes], start: int, size: int, records: int
+    ) -> None:
+        """`read(offset, size)` reads the index file. The run's `Tables.blocks` are the `size` bytes from `start` on."""
+
+    def having(self, patterns: Iterable[bytes], variants: Iterable[Variants]) -> bytearray:
+        """Return the records that may have one of the patterns, or one of the variants."""
+
+    def in_rooms(self, keys: bytes) -> bytearray:
+        """Return the records that may be texts of some rooms. `keys`: the `sorted_keys` of those rooms' terms."""
+
+    def roots(self) -> bytes:
+        """Return the table with each record's index and conversation, which `_proposals.pyx` reads."""
+
+    def verify(self) -> None:
+        """Check every byte of the run's `Tables.blocks`."""

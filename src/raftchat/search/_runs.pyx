@@ -3,6 +3,7 @@
 Does not know files or the run's header (`index_file.py`).
 """
 
+cimport cython
 from cpython.bytes cimport PyBytes_AS_STRING
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, qsort
@@ -12,7 +13,7 @@ from posix.resource cimport PRIO_PROCESS, getpriority, setpriority
 
 from raftchat.log.kept cimport holds_text
 from raftchat.log.record cimport (
-    FINE, TOO_LARGE, Fault, HashFunction, Record, Salt, hash_function, reason_of, record_fault,
+    FINE, KIND_EDIT_, TOO_LARGE, Fault, HashFunction, Record, Salt, hash_function, reason_of, record_fault,
     record_size, salt_start
 )
 from raftchat.search._terms cimport EACH_BYTE, TOP_BITS, Terms, memmem, read_terms, trailing_zeros
@@ -52,9 +53,12 @@ cdef enum:
     GRAM_BYTES = 4
     FILTER_BITS = 11                    # of a bit's number in a block's filter
     FILTER_BYTES = 1 << (FILTER_BITS - 3)
+    ROOTS_MAX_BYTES = 16 + 16 * RECORDS_MAX
+    CHECKSUM_BYTES = 8
     LONG_WORDS_BYTES = 1 << 22
     NOT_KEPT = LONG_WORDS_BYTES + 1
     JUDGED_MAX = 1000                   # words of a run that one look-up shows to Python; further ones are candidates
+    OPENED_MAX = 64                     # blocks that one look-up keeps
     # Not the lowest priority: a killed process keeps its ports until each of its threads has run once more.
     NICE = 10
 
@@ -63,6 +67,8 @@ EXACT_TERM_MAX_BYTES = KEY_MAX - 1
 Tables = namedtuple("Tables", "records last_index last_offset end directory steps blocks")
 
 cdef HashFunction hash_of = hash_function()
+cdef bytes PADDING = bytes(32)
+cdef bytes ROOM_FIELD = b":r" + PADDING
 
 cdef union Key:
     char text[16]                       # padded with zeros
@@ -101,7 +107,11 @@ cdef struct Build:
     uint32_t posting_ends[RECORDS_MAX]
     uint32_t steps[STEPS_MAX]
     Block directory[BLOCKS_MAX]
-    uint8_t blocks[BLOCKS_MAX_BYTES + BLOCKS_MAX * FILTER_BYTES + 8]
+    uint8_t blocks[BLOCKS_MAX_BYTES + BLOCKS_MAX * FILTER_BYTES + ROOTS_MAX_BYTES + 2 * CHECKSUM_BYTES]
+    uint64_t thread                     # of the current record
+    uint64_t first_index, last_index
+    uint64_t skipped[RECORDS_MAX]       # the indexes between the first record and this one that have no record
+    uint64_t distances[RECORDS_MAX]     # back to the first message of a record's conversation
     uint32_t long_words_bytes
     uint32_t long_word_at[TERMS_MAX]    # where a term's whole word is in `long_words`, + 1; or NOT_KEPT
     char long_words[LONG_WORDS_BYTES + 8]
@@ -128,7 +138,9 @@ cdef inline Key key_of(const char *term, size_t size) noexcept nogil:
 # Postings are in Elias-Fano code. Their size follows from their number, so they can be skipped, and written in place.
 
 cdef inline size_t low_bits(uint32_t count, uint32_t records) noexcept nogil:
-    return 31 - leading_zeros(records // count)
+    """The logarithm of `records // count`. A division would be the slowest part of a look-up."""
+    cdef int shift = leading_zeros(count) - leading_zeros(records)
+    return shift - (count << shift > records)
 
 
 cdef inline size_t postings_bytes(uint32_t count, uint32_t records) noexcept nogil:
@@ -143,7 +155,8 @@ cdef inline void set_bits(uint8_t *bits, size_t at, uint32_t value) noexcept nog
     memcpy(bits + at // 8, &word, 4)
 
 
-# Each block has a Bloom filter of all four consecutive bytes in its words, for searches inside words.
+# Each block has a Bloom filter of all four consecutive bytes in its words, for searches inside words. Its first bit
+# is kept for ASCII. Otherwise a Latin part would by chance make candidates of all long words in a Cyrillic block.
 
 cdef void add_grams(uint8_t *bits, const char *word, size_t size) noexcept nogil:
     cdef uint32_t gram
@@ -151,22 +164,23 @@ cdef void add_grams(uint8_t *bits, const char *word, size_t size) noexcept nogil
     cdef size_t end, bit
     for end in range(GRAM_BYTES, size + 1):
         memcpy(&gram, word + end - GRAM_BYTES, GRAM_BYTES)
+        bits[0] |= not gram & 0x80808080U
         hashed = gram * 0x9E3779B97F4A7C15ULL
         for _ in range(2):
-            bit = hashed >> 64 - FILTER_BITS
+            bit = hashed >> 64 - FILTER_BITS or 1
             bits[bit // 8] |= 1 << (bit % 8)
             hashed <<= FILTER_BITS
 
 
-cdef inline bint has_grams(const uint8_t *bits, const uint8_t *wanted) noexcept nogil:
-    cdef uint8_t missing = 0
-    cdef int at
-    for at in range(FILTER_BYTES):
-        missing |= wanted[at] & ~bits[at]
-    return not missing
-
-
 # Building
+
+cdef inline uint64_t decimal(const char *at, const char *end) noexcept nogil:
+    cdef uint64_t number = 0
+    while at < end and c'0' <= at[0] <= c'9':
+        number = 10 * number + at[0] - c'0'
+        at += 1
+    return number
+
 
 cdef inline size_t slot_of(Key key) noexcept nogil:
     return (key.halves[0] + key.halves[1] * 0xC2B2AE3D27D4EB4FULL) * 0x9E3779B97F4A7C15ULL >> 64 - SLOT_BITS
@@ -226,6 +240,8 @@ cdef bint add_terms(Build *build) noexcept nogil:
         count = 0
         while at < end and count < AHEAD:
             size = term_size(at)
+            if at[0] == c':' and at[1] == c't':
+                build.thread = decimal(at + 2, end) or build.thread
             if size > 1 or at[0] != c':':
                 keys[count] = key_of(at, size)
                 long_words[count] = at if size > KEY_MAX and at[0] != c':' else NULL
@@ -250,6 +266,24 @@ cdef bint add_terms(Build *build) noexcept nogil:
     return True
 
 
+cdef uint64_t edited_id(const Record *edit) noexcept nogil:
+    cdef const char *body = <const char *>(edit + 1)
+    cdef const char *end = body + edit.body_size
+    cdef const char *value = body + edit.key_size + edit.meta_size
+    cdef const char *name = <const char *>memmem(value, end - value, b'"ID":', 5)
+    return 0 if name == NULL else decimal(name + 5, end)
+
+
+cdef void add_root(Build *build, const Record *record) noexcept nogil:
+    """Note the record's index, and the first message of its conversation, for the table of roots."""
+    cdef uint64_t root = build.thread or (edited_id(record) if record.kind == KIND_EDIT_ else 0)
+    if not build.records:
+        build.first_index = record.index
+    build.skipped[build.records] = record.index - build.first_index - build.records
+    build.distances[build.records] = record.index - root if 0 < root < record.index else 0
+    build.thread, build.last_index = 0, record.index
+
+
 cdef bint collect(Build *build) noexcept nogil:
     """Add the terms of the record at `offset`, and advance. False: see `fault` and `no_memory`."""
     cdef const Record *record = <const Record *>(build.data + build.offset)
@@ -263,6 +297,7 @@ cdef bint collect(Build *build) noexcept nogil:
         if not add_terms(build):
             build.fault = TOO_LARGE
             return False
+    add_root(build, record)
     if build.records % STEP == 0:
         build.steps[build.records // STEP] = build.offset >> 3
     build.posting_ends[build.records] = build.posting_count
@@ -354,11 +389,17 @@ cdef void write_postings(Build *build) noexcept nogil:
         at = build.directory[number].end
 
 
+cdef void finish_table(Build *build, size_t size) noexcept nogil:
+    """Add a checksum to the `size` bytes that were written after the blocks, and count both among their bytes."""
+    cdef uint64_t checksum = hash_of(build.blocks + build.blocks_bytes, size)
+    memcpy(build.blocks + build.blocks_bytes + size, &checksum, CHECKSUM_BYTES)
+    build.blocks_bytes += size + CHECKSUM_BYTES
+
+
 cdef void write_filters(Build *build) noexcept nogil:
-    """Append the blocks' filters and their checksum to the blocks."""
     cdef uint8_t *filters = build.blocks + build.blocks_bytes
     cdef uint8_t *bits
-    cdef size_t number, at, size = build.block_count * FILTER_BYTES
+    cdef size_t number, at
     cdef Term *term
     for number in range(build.term_count):
         term, bits = build.ordered[number], filters + number // BLOCK_TERMS * FILTER_BYTES
@@ -369,9 +410,31 @@ cdef void write_filters(Build *build) noexcept nogil:
             add_grams(bits, build.long_words + at - 1, term_size(build.long_words + at - 1))
         elif term.key.text[0] != c':':
             add_grams(bits, term.key.text, strlen(term.key.text))
-    cdef uint64_t checksum = hash_of(filters, size)
-    memcpy(filters + size, &checksum, 8)
-    build.blocks_bytes += size + 8
+    finish_table(build, build.block_count * FILTER_BYTES)
+
+
+cdef size_t write_column(uint8_t *to, const uint64_t *numbers, size_t count) noexcept nogil:
+    """Write a width in bytes, and then the numbers in that width. Return the bytes that this takes."""
+    cdef uint64_t bits = 0
+    cdef size_t at, width = 0
+    for at in range(count):
+        bits |= numbers[at]
+    while bits:
+        bits >>= 8
+        width += 1
+    to[0] = width
+    for at in range(count):
+        memcpy(to + 1 + at * width, &numbers[at], 8)
+    return 1 + count * width
+
+
+cdef void write_roots(Build *build) noexcept nogil:
+    cdef uint8_t *table = build.blocks + build.blocks_bytes
+    cdef size_t size = sizeof(build.first_index)
+    memcpy(table, &build.first_index, size)
+    size += write_column(table + size, build.skipped, build.records)
+    size += write_column(table + size, build.distances, build.records)
+    finish_table(build, size)
 
 
 cdef void *build_at_low_priority(void *argument) noexcept nogil:
@@ -386,6 +449,7 @@ cdef void *build_at_low_priority(void *argument) noexcept nogil:
     write_terms(build)
     write_postings(build)
     write_filters(build)
+    write_roots(build)
     return NULL
 
 
@@ -414,7 +478,7 @@ def build_tables(segment, size_t offset, size_t end):
         if build.fault != FINE:
             raise CorruptLog(segment.path, build.offset, reason_of(build.fault))
         return Tables(
-            build.records, (<const Record *>(build.data + build.last_offset)).index, build.last_offset, build.offset,
+            build.records, build.last_index, build.last_offset, build.offset,
             (<char *>build.directory)[:build.block_count * sizeof(Block)],
             (<char *>build.steps)[:(build.records + STEP - 1) // STEP * sizeof(uint32_t)],
             (<char *>build.blocks)[:build.blocks_bytes],
@@ -440,6 +504,22 @@ cdef size_t blocks_up_to(bytes directory, const char *key, size_t size) noexcept
     return low
 
 
+cdef bint intersect(uint8_t *bits, const uint8_t *others, size_t size) noexcept:
+    """Clear the bits that the others lack. False: none is left."""
+    cdef uint8_t left = 0
+    cdef size_t at
+    for at in range(size):
+        bits[at] &= others[at]
+        left |= bits[at]
+    return left != 0
+
+
+cdef void unite(uint8_t *bits, const uint8_t *others, size_t size) noexcept:
+    cdef size_t at
+    for at in range(size):
+        bits[at] |= others[at]
+
+
 cdef int mark_postings(const uint8_t *bits, uint32_t count, uint32_t records, uint8_t *found) except -1:
     cdef size_t low = low_bits(count, records), byte, at, number = 0, record
     cdef uint32_t word, left
@@ -461,25 +541,10 @@ cdef int mark_postings(const uint8_t *bits, uint32_t count, uint32_t records, ui
 cdef struct Walk:
     const uint8_t *data
     size_t at, end
-    char key[48]
+    char key[48]                        # padded with zeros
+    size_t key_size
     uint32_t count
     const uint8_t *postings
-
-
-cdef bytes open_block(bytes directory, read, size_t number, Walk *walk):
-    """Read and check a block, and start a walk. Returns the bytes, which the caller holds while it walks."""
-    cdef const Block *blocks = <const Block *>PyBytes_AS_STRING(directory)
-    cdef size_t start = blocks[number - 1].end if number else 0
-    if not start < blocks[number].end <= BLOCKS_MAX_BYTES:
-        raise Damaged("a block lies outside its run")
-    cdef bytes block = read(start, blocks[number].end - start)
-    if <uint32_t>hash_of(PyBytes_AS_STRING(block), len(block)) != blocks[number].checksum:
-        raise Damaged("the checksum of a block does not match")
-    memset(walk, 0, sizeof(Walk))
-    walk.end = len(block)
-    block += bytes(32)                  # So one check of the bounds is enough for a term.
-    walk.data = block
-    return block
 
 
 cdef inline bint next_term(Walk *walk, uint32_t records) except -1:
@@ -490,7 +555,7 @@ cdef inline bint next_term(Walk *walk, uint32_t records) except -1:
     memcpy(walk.key + shared, walk.data + walk.at + 1, 16)
     memset(walk.key + shared + size, 0, 16)
     walk.at += 1 + size
-    walk.count = 0
+    walk.key_size, walk.count = shared + size, 0
     for shift in range(0, 21, 7):
         walk.count |= (walk.data[walk.at] & 127) << shift
         walk.at += 1
@@ -503,56 +568,21 @@ cdef inline bint next_term(Walk *walk, uint32_t records) except -1:
     return True
 
 
-cdef blocks_with(bytes directory, Key key, size_t compared):
-    """The numbers of the blocks that may have a term whose first `compared` bytes are the key's."""
-    return range(max(1, blocks_up_to(directory, key.text, 16)) - 1, blocks_up_to(directory, key.text, compared))
+cdef inline int order_of(const char *one, const char *other, size_t size) noexcept:
+    """Like `memcmp`, whose call costs more than these few bytes."""
+    cdef size_t at
+    for at in range(size):
+        if one[at] != other[at]:
+            return <uint8_t>one[at] - <uint8_t>other[at]
+    return 0
 
 
-cdef bytearray no_records(uint32_t records):
-    if records > RECORDS_MAX:
-        raise Damaged("a run has too many records")
-    return bytearray((records + 7) // 8)
-
-
-def look_up(bytes directory not None, read, uint32_t records, bytes term not None, bint is_prefix):
-    cdef size_t size = min(len(term), <Py_ssize_t>KEY_KEPT) if is_prefix else len(term)
-    cdef size_t compared = size if is_prefix else 16
-    cdef bytes padded = term + bytes(16)
-    cdef Key key = key_of(padded, size)
-    cdef bint any_found = False
-    cdef bytearray found = no_records(records)
-    cdef Walk walk
-    cdef int order
-    for number in blocks_with(directory, key, compared):
-        _held = open_block(directory, read, number, &walk)
-        while next_term(&walk, records):
-            order = memcmp(walk.key, key.text, compared)
-            if order > 0:
-                break
-            if order == 0:
-                mark_postings(walk.postings, walk.count, records, found)
-                any_found = True
-    return int.from_bytes(found, "little") if any_found else 0
-
-
-def read_filters(bytes directory not None, read):
-    cdef size_t count = len(directory) // sizeof(Block), size = count * FILTER_BYTES
-    cdef bytes filters = read((<const Block *>PyBytes_AS_STRING(directory))[count - 1].end if count else 0, size + 8)
-    if <size_t>len(filters) != size + 8 or hash_of(<char *>filters, size) != int.from_bytes(filters[size:], "little"):
-        raise Damaged("the checksum of the filters does not match")
-    return filters
-
-
-cdef list blocks_containing(bytes directory, bytes filters, bytes part):
-    """The numbers of the blocks that may have a word with this part."""
-    cdef size_t number, count = len(directory) // sizeof(Block)
-    cdef uint8_t wanted[FILTER_BYTES]
-    cdef const uint8_t *bits = filters
-    if <size_t>len(filters) < count * FILTER_BYTES:
-        return list(range(count))
-    memset(wanted, 0, FILTER_BYTES)
-    add_grams(wanted, part, len(part))
-    return [number for number in range(count) if has_grams(bits + number * FILTER_BYTES, wanted)]
+cdef inline bint key_has(const Walk *walk, const char *part, size_t size) noexcept:
+    cdef size_t end
+    for end in range(size, walk.key_size + 1):
+        if order_of(walk.key + end - size, part, size) == 0:
+            return True
+    return False
 
 
 cdef bint may_correct(const char *key, size_t size, bint is_cut, bytes typo, size_t letter_bytes) noexcept:
@@ -569,34 +599,220 @@ cdef bint may_correct(const char *key, size_t size, bint is_cut, bytes typo, siz
     return at >= end or memmem(key, size, word + at, end - at) != NULL
 
 
-def look_up_variants(bytes directory not None, read, uint32_t records, bytes filters not None, variants):
-    cdef bytearray found = no_records(records)
-    cdef size_t size, compared, judged = 0, max_bytes = variants.max_bytes
-    cdef bytes part, padded, typo = variants.typo
-    cdef bint is_cut
-    cdef Walk walk
-    accepts = variants.accepts
-    for needle in variants.needles:
-        part = needle.lstrip(b" ")
-        padded, compared = part + bytes(16), min(len(part), <Py_ssize_t>KEY_KEPT) if part != needle else 0
-        if compared:
-            numbers = blocks_with(directory, key_of(padded, compared), compared)
+def sorted_keys(terms):
+    cdef Key key
+    cdef bytes padded
+    keys = []
+    for term in terms:
+        padded = term + PADDING
+        key = key_of(padded, len(term))
+        keys.append(key.text[:sizeof(Key)])
+    return b"".join(sorted(keys))
+
+
+@cython.final
+cdef class Lookup:
+    cdef bytes directory, filters
+    cdef object read
+    cdef size_t start, size, block_count
+    cdef uint32_t records
+    cdef dict opened                    # the blocks that the current look-up has read, by their numbers
+
+    def __init__(self, bytes directory not None, read, size_t start, size_t size, uint32_t records):
+        if records > RECORDS_MAX:
+            raise Damaged("a run has too many records")
+        self.directory, self.read, self.start, self.size, self.records = directory, read, start, size, records
+        self.block_count, self.opened = len(directory) // sizeof(Block), {}
+
+    def having(self, patterns, variants):
+        cdef bytearray found = self.no_records()
+        self.opened.clear()
+        for pattern in patterns:
+            self.mark_pattern(pattern, found)
+        for each in variants:
+            self.mark_variants(each, found)
+        return found
+
+    def in_rooms(self, bytes keys not None):
+        cdef bytearray found = self.no_records()
+        cdef uint8_t *bits = found
+        cdef size_t at
+        self.opened.clear()
+        # Each text has one room, so the postings of the smaller side are enough.
+        if 2 * self.mark_rooms(keys, True, NULL) < self.records:
+            self.mark_rooms(keys, True, bits)
         else:
-            numbers = blocks_containing(directory, filters, part)
-        for number in numbers:
-            _held = open_block(directory, read, number, &walk)
-            while next_term(&walk, records):
-                if walk.key[0] == c':' or memcmp(walk.key, <char *>part, compared):
-                    continue
-                size, is_cut = strlen(walk.key), walk.key[KEY_MAX - 1] & 0x80
-                if size > max_bytes or (typo and not may_correct(walk.key, size, is_cut, typo, max_bytes - len(typo))):
-                    continue
-                # A key that ends in a hash does not tell its word, so the records must.
-                if not is_cut:
-                    if memmem(walk.key, size, <char *>part, len(part)) == NULL:
+            self.mark_rooms(keys, False, bits)
+            for at in range(<size_t>len(found)):
+                bits[at] = ~bits[at] & ((1 << min(8u, self.records - 8 * at)) - 1)
+        return found
+
+    def roots(self):
+        cdef size_t start = self.start_of(self.block_count) + self.block_count * FILTER_BYTES + CHECKSUM_BYTES
+        if start + CHECKSUM_BYTES > self.size:
+            raise Damaged("a run has no table of roots")
+        return self.table(start, self.size - start - CHECKSUM_BYTES)
+
+    def verify(self):
+        for number in range(self.block_count):
+            self.opened.clear()
+            self.mark_block(number, b"", 0, self.no_records())
+        self.read_filters()
+        self.roots()
+
+    cdef bytearray no_records(self):
+        return bytearray((self.records + 7) // 8)
+
+    cdef inline size_t start_of(self, size_t block) noexcept:
+        return (<const Block *>PyBytes_AS_STRING(self.directory))[block - 1].end if block else 0
+
+    cdef bytes table(self, size_t start, size_t size):
+        """Read and check a table that follows the blocks. The result ends with its checksum."""
+        cdef bytes table = self.read(self.start + start, size + CHECKSUM_BYTES)
+        if <size_t>len(table) == size + CHECKSUM_BYTES:
+            if hash_of(<char *>table, size) == int.from_bytes(table[size:], "little"):
+                return table
+        raise Damaged("the checksum of a table does not match")
+
+    cdef int read_filters(self) except -1:
+        if self.filters is None:
+            self.filters = self.table(self.start_of(self.block_count), self.block_count * FILTER_BYTES)
+        return 0
+
+    cdef int open_block(self, size_t number, Walk *walk) except -1:
+        """Read and check a block, and start a walk, which may last until the next block is opened."""
+        cdef const Block *listed = <const Block *>PyBytes_AS_STRING(self.directory) + number
+        cdef size_t start = self.start_of(number), size = listed.end - start
+        cdef bytes block = self.opened.get(number)
+        if block is None:
+            if not start < listed.end <= BLOCKS_MAX_BYTES:
+                raise Damaged("a block lies outside its run")
+            block = self.read(self.start + start, size)
+            if <size_t>len(block) != size or <uint32_t>hash_of(<char *>block, size) != listed.checksum:
+                raise Damaged("the checksum of a block does not match")
+            if len(self.opened) == OPENED_MAX:
+                self.opened.clear()
+            self.opened[number] = block = block + PADDING   # So one check of the bounds is enough for a term.
+        memset(walk, 0, sizeof(Walk))
+        walk.data, walk.end = block, size
+        return 0
+
+    cdef object blocks_with(self, Key key, size_t compared):
+        """The numbers of the blocks that may have a term whose first `compared` bytes are the key's."""
+        cdef size_t first = max(1, blocks_up_to(self.directory, key.text, 16)) - 1
+        return range(first, blocks_up_to(self.directory, key.text, compared))
+
+    cdef list blocks_containing(self, bytes part):
+        """The numbers of the blocks that may have a word with this part."""
+        cdef uint8_t wanted[FILTER_BYTES]
+        cdef uint8_t places[FILTER_BYTES]
+        cdef size_t number, at, count = 0
+        self.read_filters()
+        cdef const uint8_t *bits = self.filters
+        memset(wanted, 0, FILTER_BYTES)
+        add_grams(wanted, part, len(part))
+        for at in range(FILTER_BYTES):
+            if wanted[at]:
+                places[count] = at
+                count += 1
+        numbers = []
+        for number in range(self.block_count):
+            for at in range(count):
+                if wanted[places[at]] & ~bits[number * FILTER_BYTES + places[at]]:
+                    break
+            else:
+                numbers.append(number)
+        return numbers
+
+    cdef bint mark_block(self, size_t number, const char *key, size_t compared, bytearray found) except -1:
+        """Mark the records of a block's terms whose first `compared` bytes are the key's. False: there is none."""
+        cdef Walk walk
+        cdef bint any_found = False
+        cdef int order
+        self.open_block(number, &walk)
+        while next_term(&walk, self.records):
+            order = order_of(walk.key, key, compared)
+            if order > 0:
+                break
+            if order == 0:
+                mark_postings(walk.postings, walk.count, self.records, found)
+                any_found = True
+        return any_found
+
+    cdef bint mark_term(self, bytes term, bytearray found) except -1:
+        """Mark the records with a term, or with its beginning if it does not end in a space. False: there is none."""
+        cdef bint is_whole = term.endswith(b" "), any_found = False
+        cdef size_t size = len(term) - 1 if is_whole else min(len(term), <Py_ssize_t>KEY_KEPT)
+        cdef size_t compared = sizeof(Key) if is_whole else size
+        cdef bytes padded = term + PADDING
+        cdef Key key = key_of(padded, size)
+        for number in self.blocks_with(key, compared):
+            any_found |= self.mark_block(number, key.text, compared, found)
+        return any_found
+
+    cdef bint mark_pattern(self, bytes pattern, bytearray found) except -1:
+        """Mark the records that have all terms of a pattern, in whatever order. False: there is none."""
+        if pattern.find(b" ", 1, -1) < 0:
+            return self.mark_term(pattern[1:], found)
+        *words, prefix = pattern[1:].split(b" ")
+        # Long words are rare, and end the work early.
+        terms = sorted({word + b" " for word in words}, key=len, reverse=True) + ([prefix] if prefix else [])
+        cdef bytearray left = None, having
+        for term in terms:
+            having = self.no_records()
+            if not self.mark_term(term, having) or (left is not None and not intersect(having, left, len(left))):
+                return False
+            left = having
+        unite(found, left, len(left))
+        return True
+
+    cdef int mark_variants(self, variants, bytearray found) except -1:
+        cdef size_t compared, judged = 0, max_bytes = variants.max_bytes
+        cdef bytes needle, part, padded, typo = variants.typo
+        cdef bint is_cut
+        cdef int order
+        cdef Walk walk
+        accepts = variants.accepts
+        for needle in variants.needles:
+            part = needle.lstrip(b" ")
+            padded, compared = part + PADDING, min(len(part), <Py_ssize_t>KEY_KEPT) if part != needle else 0
+            numbers = self.blocks_with(key_of(padded, compared), compared) if compared else self.blocks_containing(part)
+            for number in numbers:
+                self.open_block(number, &walk)
+                while next_term(&walk, self.records):
+                    order = order_of(walk.key, part, compared)
+                    if order > 0:
+                        break
+                    if order or walk.key[0] == c':' or walk.key_size > max_bytes:
                         continue
-                    judged += 1
-                    if judged <= JUDGED_MAX and not accepts(walk.key[:size]):
+                    is_cut = walk.key[KEY_MAX - 1] & 0x80
+                    if typo and not may_correct(walk.key, walk.key_size, is_cut, typo, max_bytes - len(typo)):
                         continue
-                mark_postings(walk.postings, walk.count, records, found)
-    return int.from_bytes(found, "little")
+                    # A key that ends in a hash does not tell its word, so the records must.
+                    if not is_cut:
+                        if not key_has(&walk, part, len(part)):
+                            continue
+                        judged += 1
+                        if judged <= JUDGED_MAX and not accepts(walk.key[:walk.key_size]):
+                            continue
+                    mark_postings(walk.postings, walk.count, self.records, found)
+        return 0
+
+    cdef Py_ssize_t mark_rooms(self, bytes keys, bint among_keys, uint8_t *found) except -1:
+        """Count the records whose room is among the sorted keys, or else is not. Mark them unless `found` is NULL."""
+        cdef const char *key = keys
+        cdef const char *end = key + len(keys)
+        cdef Py_ssize_t count = 0
+        cdef Walk walk
+        for number in self.blocks_with(key_of(ROOM_FIELD, 2), 2):
+            self.open_block(number, &walk)
+            while next_term(&walk, self.records):
+                if order_of(walk.key, ROOM_FIELD, 2):
+                    continue
+                while key < end and order_of(key, walk.key, sizeof(Key)) < 0:
+                    key += sizeof(Key)
+                if among_keys == (key < end and memcmp(key, walk.key, sizeof(Key)) == 0):
+                    count += walk.count
+                    if found != NULL:
+                        mark_postings(walk.postings, walk.count, self.records, found)
+        return count

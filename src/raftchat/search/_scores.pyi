@@ -6,16 +6,18 @@ from typing import Final, final
 from raftchat.search._passages import Passage
 
 def words_in(passages: list[Passage]) -> int:
-    """Return the set of words in those passages that count."""
+    """Return the query's words that these passages have, leaving out the passages that fail the query's filters."""
 
 @final
 class Scorer:
+    """Scores conversations for one query, whose words have the given weights."""
+
     def __init__(self, weights: Sequence[float], newest_ms: int, own_rooms: frozenset[bytes]) -> None:
         """Conversations near the time `newest_ms`, and those in the rooms with these keys, score a little higher."""
 
     def weight_of(self, words: int) -> float: ...
     def score(self, passages: list[Passage], replies: int) -> float:
-        """Score one conversation. It is 0 without any word."""
+        """Return the score of the conversation with these passages. It is 0 if none has a word of the query."""
 
 @final
 class Conversations:
@@ -24,12 +26,12 @@ class Conversations:
     newest_id: Final[int]
     newest_ms: Final[int]
     keys: Final[set[bytes]]
-    """Of their rooms."""
+    """The keys of the passages' rooms."""
 
     def __init__(self, passages: list[Passage]) -> None: ...
     def __len__(self) -> int: ...
     def frequencies(self) -> list[int]:
-        """Return for each possible word how many of the conversations have it."""
+        """Return how many of the conversations have each word, by the word's place in the query."""
 
     def of(self, root: int) -> list[Passage]:
         """Return the passages of the conversation whose first message has this ID. Raises KeyError."""

@@ -19,7 +19,7 @@ from raftchat.search.passage_search import PassageSearch
 
 SHOWN_MAX = 3
 _REPLIES_READ_MAX = 50
-"""Of a longer thread, only the first replies are scored, and those that were collected."""
+"""Of a longer thread, only so many replies are scored, beside those that the search has collected."""
 _WORDS_READ_MAX = 10_000
 _ANSWER_MIN_WORDS = 4
 """A shorter reply, such as "same here", is rarely an answer."""
@@ -31,6 +31,7 @@ type RepliesOf = Callable[[bytes, int], Sequence[int]]
 
 class PostReader(Reader, Protocol):
     def posts(self, key: bytes, ids: Sequence[int]) -> Sequence[Entry]: ...
+    def above(self, key: bytes, index: int, limit: int, last_index: int) -> Sequence[int]: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +48,7 @@ class Conversation:
 
 
 class ConversationReader:
-    """Everything raises the log's read errors."""
+    """Reads the conversations of one ranking. Everything raises the log's read errors."""
 
     def __init__(self, reader: PostReader, state: ChatState, replies: RepliesOf, search: PassageSearch) -> None:
         """`search` counts the words, and applies the filters."""
@@ -57,7 +58,10 @@ class ConversationReader:
         self._search = search
 
     def read(self, root: int, collected: list[Passage]) -> Conversation:
-        """Add a conversation's first messages to what was collected of it, and replace what has changed since."""
+        """Return a conversation with its first message, its first replies and the passages that the search `collected`.
+
+        A collected message that has since been edited is read again, and one that is gone is left out.
+        """
         key, texts = collected[0].key, self._state.files.texts
         replies = self._replies(key, root)
         versions = self._versions(key, sorted({root, *replies[:_REPLIES_READ_MAX], *(each.id for each in collected)}))
@@ -73,7 +77,7 @@ class ConversationReader:
         return Conversation(key, root, passages + files, len(replies))
 
     def rest_of(self, conversation: Conversation) -> Iterator[Passage]:
-        """Yield the messages and files that `read` has left out. The state may change between two."""
+        """Yield a conversation's messages and files that `read` has left out. The state may change between yields."""
         key, known = conversation.key, {each.entry: each for each in conversation.passages}
         ids = [conversation.root, *self._replies(key, conversation.root)]
         for some in batched(ids, _REPLIES_READ_MAX, strict=False):
@@ -85,7 +89,7 @@ class ConversationReader:
                 yield from self._files(message, known)
 
     def _versions(self, key: bytes, ids: Sequence[int]) -> dict[int, int]:
-        """Return the entry with the text of each live message among these ascending IDs."""
+        """Map each live message among these ascending IDs to the entry that holds its present text."""
         room = self._state.room(key)
         versions = {id: id for id in ids if room is not None and id >= room.floor}
         for id, (entry, is_deleted) in self._state.changes.rows_among(key, list(versions)).items():
@@ -131,6 +135,6 @@ class ConversationReader:
         return list(shown)
 
     def _as_answer(self, reply: Passage, question: Passage | None) -> tuple[int, ...]:
-        """Return a key by which the likeliest answer is the greatest."""
+        """Return a reply's sort key, which is the greatest for the likeliest answer to the question."""
         is_by_other = question is None or reply.author != question.author
         return self.reactions(reply), is_by_other, reply.length >= _ANSWER_MIN_WORDS, -reply.id

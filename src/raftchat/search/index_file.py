@@ -20,7 +20,7 @@ from raftchat._log import TERMS_SUFFIX, Mapped
 from raftchat.chat.entries import Entry
 from raftchat.datadir.bad_sectors import reading
 from raftchat.search import _runs
-from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged
+from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged, Lookup
 from raftchat.search.query import Clause
 
 log = logging.getLogger(__name__)
@@ -99,9 +99,8 @@ class IndexFile:
         self._read = read
         self._size_bytes = size_bytes
         self.discard = discard
-        self._looked_up: Run | None = None
-        self._directory = self._filters = b""
-        """Of that run. A ranking looks up one word after the other."""
+        self._last: tuple[Run, Lookup] | None = None
+        """The run that was asked last. A ranking looks up one word after the other."""
 
     @classmethod
     def of_bytes(cls, data: bytes) -> IndexFile:
@@ -144,35 +143,24 @@ class IndexFile:
         """Raises Damaged."""
         return self._table(run.position + _HEADER_BYTES + run.directory_bytes, run.steps_bytes, run.steps_checksum)
 
+    def lookup(self, run: Run) -> Lookup:
+        """Raises Damaged."""
+        if self._last is None or self._last[0] is not run:
+            directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
+            blocks_at = run.next_position - run.blocks_bytes
+            self._last = run, Lookup(directory, self._read, blocks_at, run.blocks_bytes, run.records)
+        return self._last[1]
+
     def candidates(self, run: Run, clauses: Sequence[Clause]) -> int:
         """A set of bits: the run's records that may satisfy the clauses. Raises Damaged."""
-        if run is not self._looked_up:
-            self._directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
-            self._looked_up, self._filters = run, b""
-        directory, blocks_at = self._directory, run.next_position - run.blocks_bytes
-
-        def read(offset: int, size: int) -> bytes:
-            return self._read(blocks_at + offset, size)
-
-        def having(pattern: bytes, among: int) -> int:
-            *terms, prefix = pattern[1:].split(b" ")
-            for term in sorted(set(terms), key=len, reverse=True):  # Long words are rare, and end the work early.
-                among = among and among & _runs.look_up(directory, read, run.records, term, False)
-            return among & _runs.look_up(directory, read, run.records, prefix, True) if prefix and among else among
-
-        left, wide = (1 << run.records) - 1, 0
+        having, left, wide = self.lookup(run).having, (1 << run.records) - 1, 0
         for clause in clauses:
             if clause.variants and (wide := wide + 1) > _WIDE_CLAUSES_MAX:
                 continue
-            found = 0
-            for pattern in filter(_is_exact, clause.patterns) if clause.negated else clause.patterns:
-                found |= having(pattern, left)
-            for variants in clause.variants:
-                if variants.looks_inside and not self._filters:
-                    self._filters = _runs.read_filters(directory, read)
-                found |= left & _runs.look_up_variants(directory, read, run.records, self._filters, variants)
+            patterns = filter(_is_exact, clause.patterns) if clause.negated else clause.patterns
+            found = left & int.from_bytes(having(patterns, clause.variants), "little")
             if clause.unless and found:
-                found ^= having(clause.unless, found)
+                found &= ~int.from_bytes(having([clause.unless], ()), "little")
             left = left ^ found if clause.negated else found
             if not left:
                 break
@@ -182,10 +170,7 @@ class IndexFile:
         """Check every byte of the whole runs. Raises Damaged."""
         for run in self._whole_runs():
             self.steps(run)
-            directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
-            blocks = IndexFile.of_bytes(self._read(run.next_position - run.blocks_bytes, run.blocks_bytes))
-            _runs.look_up(directory, blocks._read, run.records, b"", True)
-            _runs.read_filters(directory, blocks._read)
+            self.lookup(run).verify()
 
 
 def _is_exact(pattern: bytes) -> bool:

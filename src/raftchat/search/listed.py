@@ -7,21 +7,18 @@ quicker for a rare word among many listed messages, so a search with words turns
 from __future__ import annotations
 
 import heapq
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Generator
 from itertools import chain, islice
 
 from raftchat._log import pack
-from raftchat.chat.state import ChatState
 from raftchat.search._terms import field_term
-from raftchat.search.filters import Filter, Messages, Scope, is_of_thread, passes, rarest
+from raftchat.search.filters import Messages, Scope, passes, rarest
 from raftchat.search.find import Search
 from raftchat.search.oldest_first import OldestFirst
 from raftchat.search.query import Clause, Query
 
 COMPARED_MAX = 1_000
 """How many listed messages are compared with a query's words before the index is asked."""
-FEW_MAX = 10_000
-"""The listed messages that a ranking reads one by one. Among more, the index soon finds enough for a common word."""
 
 
 def search_class(query: Query, *, oldest_first: bool) -> type[Search]:
@@ -29,27 +26,6 @@ def search_class(query: Query, *, oldest_first: bool) -> type[Search]:
     if rarest(query.filters) is None:
         return OldestFirst if oldest_first else Search
     return _OldestListed if oldest_first else _Listed
-
-
-def few_listed(
-    state: ChatState, filters: Sequence[Filter], sees: Callable[[bytes], bool], ids: range
-) -> Generator[None, None, list[int] | None]:
-    """Return at least the readable messages among `ids` that pass the filters, by themselves or by their threads.
-
-    Return None if they are more than FEW_MAX, or if no filter lists any.
-    """
-    if (condition := rarest(filters)) is None:
-        return None
-    found: list[int] = []
-    for each in condition.lists(Scope(state, sees, range(ids.stop), newest_first=True)):
-        for id, key in each:
-            replies = state.conversation.replies(key, id) if is_of_thread(condition) else ()
-            found += filter(ids.__contains__, (id, *replies))
-            if len(found) > FEW_MAX:
-                return None
-            yield
-        yield
-    return list(set(found))
 
 
 def _is_of_rooms(clause: Clause) -> bool:

@@ -13,28 +13,29 @@ from raftchat.search.query import Clause, Query
 PLAIN_WORDS_MAX = 32
 """Each word is looked up in each run of the index. Of a longer question, some short words are left out."""
 _OPENING_WORDS, _OPENING = 8, 1.5
+"""The first so many words of a query weigh so many times more."""
 _REPEATS_MAX, _REPEATED = 4, 0.5
-"""The second is a power of the number of times that a word was typed."""
+"""A repeated word's weight is multiplied by its count, up to `_REPEATS_MAX`, to the power of `_REPEATED`."""
 _PIECE_MIN = 3
 """The letters that a part of a word such as `visa/permit` needs to count by itself."""
 
 
 @dataclass(frozen=True, slots=True)
 class RankedWords:
-    """A set of words is a number, with a bit for each place in `words`."""
+    """A query as a ranking sees it. A set of its words is a number, with a bit for each place in `words`."""
 
     words: list[Clause]
-    """The plain ones in the order of typing, then the quoted ones, then the parts of long ones."""
+    """The plain words in the order of typing, then the quoted words, then the parts of words such as `ink/toner`."""
     emphasis: list[float]
     """For each word, a factor of its weight. A question repeats what it is about, and mostly begins with it."""
     required: int
-    """The quoted ones, which a conversation must have."""
+    """The set of the quoted words, which a conversation must have."""
     typed: dict[str, int]
-    """The words that each plain word of the query stands for."""
+    """For each plain word as it was typed, the set of words that it stands for."""
     filters: list[Clause]
-    """What a message must satisfy to count."""
+    """The clauses, such as `from:zoe`, that a message must satisfy for its words to count."""
     exclusions: list[Clause]
-    """What each message of a conversation must satisfy."""
+    """The excluded words, which no message or file of a conversation may have."""
 
     @classmethod
     def of(cls, query: Query) -> RankedWords:
@@ -66,7 +67,7 @@ class RankedWords:
         return self.required | (1 << max(self.typed.values(), default=0).bit_length()) - 1
 
     def lacking(self, words: int) -> list[str]:
-        """Return the plain words, as they were typed, that are not among these."""
+        """Return the query's plain words, as they were typed, that a set of words lacks."""
         return [typed for typed, needed in self.typed.items() if needed & ~words]
 
 
@@ -74,20 +75,20 @@ type _ByPatterns = dict[tuple[bytes, ...], Clause]
 
 
 def _emphasis(word: Clause, text: bytes) -> float:
-    """`text`: the folded words of the query."""
+    """Return the factor by which a word's place and repetitions in the query's folded `text` raise its weight."""
     pattern = word.patterns[0]
     is_opening = text.count(b" ", 0, max(0, text.find(pattern))) < _OPENING_WORDS
     return float(min(max(1, text.count(pattern)), _REPEATS_MAX) ** _REPEATED) * (_OPENING if is_opening else 1)
 
 
 def _chosen(words: _ByPatterns, text: bytes, count: int) -> _ByPatterns:
-    """Return the words that probably tell most: the long and the emphasised ones."""
+    """Return the `count` words that probably tell most, which are the long and the emphasised ones."""
     kept = set(sorted(words, key=lambda each: -len(each[0]) * _emphasis(words[each], text))[:count])
     return {patterns: word for patterns, word in words.items() if patterns in kept}
 
 
 def _pieces(word: Clause) -> Iterator[Clause]:
-    """Yield the parts of what was typed without spaces. In Chinese, that is a whole question, with a term a letter."""
+    """Yield the parts of a word that has several terms. A Chinese question is one word, with pairs of letters."""
     terms = word.patterns[0].decode().split()
     if len(terms) > 1:
         yield from (Clause((f" {term} ".encode(),)) for term in terms if len(term) >= _PIECE_MIN and term.isalpha())

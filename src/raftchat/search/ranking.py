@@ -1,7 +1,8 @@
 """Orders the conversations that a searcher may read by their relevance to a query, in short steps.
 
 1. Read the newest messages as a sample, which tells the commonest words.
-2. Collect the texts that have any of the words (`passage_search.py`). The rarer words get the larger quotas.
+2. Collect the newest texts of each word (`passage_search.py`), with larger quotas for the rarer words. Also collect the
+   conversations of all history in which the most words come together (`combinations.py`).
 3. Weigh each word by the number of conversations that have it, and score the conversations by what was collected.
 4. Read the best of them whole, a tier at a time, and order each tier again.
 
@@ -17,49 +18,80 @@ import math
 from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import AbstractContextManager
 from dataclasses import replace
-from itertools import batched
+from itertools import batched, repeat
 from typing import Any
 
 from raftchat._log import Mapped
 from raftchat.chat.state import ChatState
 from raftchat.search._passages import Passage
+from raftchat.search._runs import sorted_keys
 from raftchat.search._scores import Conversations, Scorer
+from raftchat.search._terms import field_term
 from raftchat.search.conversations import Conversation, ConversationReader, PostReader, RepliesOf
 from raftchat.search.index_file import IndexFile, open_index
 from raftchat.search.notes import note_record, notes_within
-from raftchat.search.passage_search import FileSearch, PassageSearch
+from raftchat.search.passage_search import FileSearch, MessageSearch, PassageSearch, Source
 from raftchat.search.query import Query
-from raftchat.search.ranked_words import RankedWords
+from raftchat.search.ranked_words import PLAIN_WORDS_MAX, RankedWords
 
-QUOTA = 4_000
-"""About so many short messages are collected for all words together."""
+QUOTA = 1_000
+"""About how many short messages the quotas of a query's words add up to. A long message counts as several."""
 FILE_QUOTA = 30_000
-"""The same for the texts of files. It is about 6 MB."""
-SAMPLE = 1_000
+"""The quota for the texts of files, which is about 6 MB."""
+SAMPLE = 500
+"""How many of the newest short messages are read to estimate how common each word is."""
+_LONG_WORDS = 16
+"""A query with more words gets a larger sample and larger quotas, or each word would have too small a share."""
 TIER = 50
-_STEP_ROOMS = 500
+"""How many conversations at a time are read whole, and ordered among themselves."""
+COMBINED_MAX = 8
+"""For how many plain words combinations are looked for. Each is looked up in all of the index."""
+_FILLER_SHARE, _TELLING_MIN = 0.03, 4
+"""A word in more than this share of the conversations is not combined, if so many rarer words are."""
+_STEP_ROOMS, _STEP_MESSAGES = 500, 10_000
 _RARITY = 1.5
-"""The power of BM25's weight of a word."""
+"""BM25's weight of a word is raised to this power, which favours rare words."""
 _ANSWERED, _REACTED, _REACTIONS_MAX = 0.1, 0.03, 5
-"""What a conversation gains by having replies, and by each reaction to a message that matches."""
+"""The share that a conversation's score gains by having replies, and by each reaction to a matching message."""
 
 
-def _quotas(words: RankedWords, common: int, total: int) -> dict[int, int]:
-    """Return the quota of each word. The `common` ones would use up any, so they get little if there are others.
+def _quotas(is_common: list[bool], total: int, together: Iterable[int]) -> dict[int, int]:
+    """Divide a quota among a query's words, and among the sets of words that are also collected `together`.
 
-    The quoted words together, and all together, have quotas of their own. So what a strict search finds is still
-    collected after each of its words has used up its quota.
+    The common words would use up any quota, so they get little if there are others.
     """
-    singles = [1 << word for word in range(len(words.words))]
-    others = len(singles) - common.bit_count()
+    others = is_common.count(False)
     # Most rare words use only a part of theirs.
-    of_rare, of_common = total // max(2, others * 2 // 3), total // (4 if others else 1) // max(2, common.bit_count())
-    together = dict.fromkeys(filter(None, (words.required, words.whole)), total // 5)
-    return together | {word: of_common if word & common else of_rare for word in singles}
+    of_rare, of_common = total // max(2, others * 2 // 3), total // (4 if others else 1) // max(2, sum(is_common))
+    singles = {1 << word: of_common if each else of_rare for word, each in enumerate(is_common)}
+    return dict.fromkeys(filter(None, together), total // 5) | singles
+
+
+def _rarity(count: float, total: float) -> float:
+    """Return the weight of a word that `count` of `total` conversations have."""
+    return float(math.log(1 + (total - count + 0.5) / (count + 0.5)) ** _RARITY)
+
+
+def _combined(words: RankedWords, counts: list[int], total: int) -> dict[int, int]:
+    """Choose the words whose combinations are looked for, from their counts in a sample of `total` conversations.
+
+    Return a rough weight for each, by its place in the query.
+    """
+    weights = [1 + round(100 * _rarity(*each) * factor) for *each, factor in zip(counts, repeat(total), words.emphasis)]
+    plain = [word for word in range(len(weights)) if not words.required >> word & 1]
+    # Of the words that the sample lacks, the longer ones are probably rarer.
+    plain.sort(key=lambda word: (-weights[word], -len(words.words[word].patterns[0])))
+    chosen = [word for word in plain if counts[word] <= _FILLER_SHARE * total][:COMBINED_MAX]
+    if len(chosen) < _TELLING_MIN:
+        chosen = plain[:_TELLING_MIN]
+    return {word: weight for word, weight in enumerate(weights) if word in chosen or words.required >> word & 1}
 
 
 class Ranking:
-    """Exhaust or close `steps()`, then take `found` and `next_place`. Everything raises the log's read errors."""
+    """One page of a search by relevance. Exhaust or close `steps()`, then take `found` and `next_place`.
+
+    Everything raises the log's read errors.
+    """
 
     def __init__(
         self,
@@ -74,40 +106,45 @@ class Ranking:
         with_notes: bool = False,
         index_of: Callable[[Mapped], AbstractContextManager[IndexFile]] = open_index,
     ) -> None:
-        """Ranks what has an ID below `before` in the rooms with these keys. `is_own`: the searcher is in it."""
+        """Ranks the messages with an ID below `before` in the rooms with these keys.
+
+        `is_own` tells by a room's key whether the searcher is a member of it.
+        """
         self._reader, self._state, self._query = reader, state, query
         self._keys, self._is_own, self._before = list(keys), is_own, before
         self._replies, self._with_notes = replies, with_notes
         self.words = RankedWords.of(query)
-        self._floors: dict[bytes, int] = {}
+        self._length = max(1, min(len(self.words.words), PLAIN_WORDS_MAX) / _LONG_WORDS)
+        """How many times longer than `_LONG_WORDS` the query is. It is at least 1."""
         self._messages = 0
-        """The live ones in the readable rooms."""
+        """The number of live messages below `before` in the readable rooms."""
         self._index_of = index_of
         self._collected = Conversations([])
         self._quoted: dict[int, list[Passage]] = {}
-        """By conversation: the passages with a quoted word that only reading all of it has found."""
+        """By a conversation's first message: the passages with a quoted word that were found only by reading it all."""
         self._complete_words = 0
-        """The words for which no text was passed over."""
+        """The words whose texts were all collected, because they did not use up their quotas."""
         self._scorer = Scorer((), 0, frozenset())
         self.notes: dict[int, dict[str, Any]] = {}
-        """The notes that have a word, each in the form of a message, by its ID."""
+        """The rooms' notes that have a word of the query, each in the form of a message, by its ID."""
         self.newest_id = 0
-        """The highest ID that counted. With a `before` above it, later pages pass over what is posted meanwhile."""
+        """The highest ID that was collected. With a `before` just above it, later pages ignore newer posts."""
         self.found: list[tuple[int, int]] = []
-        """The place in the order, and the ID, of each conversation. A place may be skipped."""
+        """Each conversation of the page: its place in the order, where some may be skipped, and its first message."""
         self.next_place: int | None = None
 
     def steps(self, start: int, limit: int) -> Generator[None]:
-        """Find the first `limit` conversations from a place on."""
-        yield from self._note_rooms()
+        """Find up to `limit` conversations, from the place `start` of the order on."""
+        source = yield from self._readable()
         everything = replace(self.words, filters=[], exclusions=[])
-        sample = self._search(PassageSearch, Query(), everything, {0: min(SAMPLE, self._messages)})
+        sample = PassageSearch(source, Query(), everything, {0: min(round(SAMPLE * self._length), self._messages)})
         yield from sample.steps()
         sampled = Conversations(sample.passages)
         # One conversation of the sample stands for so many.
         scale = self._messages / max(1, len(sample.passages))
-        estimates = [scale * count for count in sampled.frequencies()[: len(self.words.words)]]
-        yield from self._collect(estimates)
+        counts = sampled.frequencies()[: len(self.words.words)]
+        estimates = [scale * count for count in counts]
+        yield from self._collect(source, estimates, _combined(self.words, counts, len(sampled)))
         self.newest_id = max(sampled.newest_id, self._collected.newest_id)
         own_rooms = frozenset(filter(self._is_own, self._collected.keys))
         self._scorer = Scorer(self._weights(scale * len(sampled), estimates), sampled.newest_ms, own_rooms)
@@ -115,7 +152,7 @@ class Ranking:
         yield from self._order(start, limit)
 
     def conversation(self, root: int) -> Conversation | None:
-        """Return a conversation that was found, as it is now. None: it does not satisfy the query."""
+        """Read a found conversation again by its first message. Return None if it no longer satisfies the query."""
         found = self._read(root)
         return found if self._satisfies(found) else None
 
@@ -135,7 +172,10 @@ class Ranking:
         return bool(found.words) and not (is_excluded or self.words.required & ~found.words)
 
     def _checked(self, root: int) -> Generator[None, None, Conversation | None]:
-        """Like `conversation`, but reads all messages and files if an excluded or a quoted word may be in them."""
+        """Read a conversation, with all its messages and files if an excluded or a quoted word may be in them.
+
+        Return None if it does not satisfy the query.
+        """
         found = self._read(root)
         lacking = self.words.required & ~found.words
         if root in self.notes or not (lacking or self.words.exclusions):
@@ -149,26 +189,37 @@ class Ranking:
             yield
         return self.conversation(root)
 
-    def _note_rooms(self) -> Iterator[None]:
+    def _readable(self) -> Generator[None, None, Source]:
+        """Count the messages of the readable rooms, and return what the searches look through."""
+        floors, terms = {}, []
         for keys in batched(self._keys, _STEP_ROOMS, strict=False):
             for key in keys:
                 if (room := self._state.room(key)) is not None:
-                    self._floors[key] = room.floor
+                    floors[key] = room.floor
                     self._messages += room.count - self._state.changes.deleted_in(key)
+                    if room.last_id >= self._before:
+                        yield from self._leave_out(key, max(room.floor, self._before), room.last_id)
+            yield
+        for keys in batched(floors if len(floors) < len(self._state.rooms) else (), _STEP_ROOMS, strict=False):
+            terms += [field_term(b":r", key, folds=True)[1:-1] for key in keys]
+            yield
+        room_terms = sorted_keys(terms) if terms or not floors else None
+        return Source(self._reader, self._state, self._index_of, self._before, floors, room_terms)
+
+    def _leave_out(self, key: bytes, first_id: int, last_id: int) -> Iterator[None]:
+        """Take a room's live messages in a range out of the count, so that posts between two pages change no weight."""
+        while ids := self._reader.above(key, first_id - 1, _STEP_MESSAGES, last_id):
+            self._messages -= len(ids) - len(self._state.changes.deleted_between(key, ids[0], ids[-1]))
+            first_id = ids[-1] + 1
             yield
 
-    def _search(
-        self, kind: type[PassageSearch], query: Query, words: RankedWords, quotas: dict[int, int]
-    ) -> PassageSearch:
-        within: dict[str, Any] = {"before": self._before, "quotas": quotas, "index_of": self._index_of}
-        return kind(self._reader, self._state, query, words, self._floors, **within)
-
-    def _collect(self, estimates: list[float]) -> Iterator[None]:
-        query, words = self._query, self.words
-        common = sum(1 << word for word, count in enumerate(estimates) if count > QUOTA / 2)
-        messages = self._search(PassageSearch, query, words, _quotas(words, common, QUOTA))
+    def _collect(self, source: Source, estimates: list[float], combined: dict[int, int]) -> Iterator[None]:
+        query, words, quota = self._query, self.words, round(QUOTA * self._length**2)
+        is_common = [count > quota / 2 for count in estimates]
+        messages = MessageSearch(source, query, words, _quotas(is_common, quota, [words.required]), combined)
         yield from messages.steps()
-        files = self._search(FileSearch, query, words, _quotas(words, common, FILE_QUOTA))
+        # Files are too long to be read for combinations. Those that a strict search finds get a quota instead.
+        files = FileSearch(source, query, words, _quotas(is_common, FILE_QUOTA, [words.required, words.whole]))
         yield from files.steps()
         passages = messages.passages + files.passages
         if self._with_notes:
@@ -190,12 +241,11 @@ class Ranking:
                 yield
 
     def _weights(self, conversations: float, estimates: list[float]) -> list[float]:
-        """Return BM25's weight of each word. The sample's estimate counts for one that has used up its quota."""
+        """Return the weight of each word, from its count, or from the sample's estimate if it has used up its quota."""
         total, weights = max(conversations, len(self._collected)), []
         for word, (counted, estimate) in enumerate(zip(self._collected.frequencies(), estimates, strict=False)):
             count = counted if self._complete_words >> word & 1 else max(counted, estimate)
-            rarity = math.log(1 + (total - count + 0.5) / (count + 0.5)) if count else 0.0
-            weights.append(rarity**_RARITY * self.words.emphasis[word])
+            weights.append(_rarity(count, total) * self.words.emphasis[word] if count else 0.0)
         return weights
 
     def _order(self, start: int, limit: int) -> Generator[None]:

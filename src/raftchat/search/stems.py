@@ -20,6 +20,8 @@ _ACCENTED_ENDINGS = {
     "russian": {"и": "й", "ите": "йте", "ися": "йся"},
 }
 """Endings that a stemmer knows only with the accents that folding removes, and plurals that it does not know."""
+_PLAIN_ENDINGS = {language: tuple(endings) for language, endings in _ACCENTED_ENDINGS.items()}
+_VOWELS = frozenset("aeiouy")
 
 
 def languages_of(word: str) -> tuple[str, ...]:
@@ -39,11 +41,13 @@ def stems_of(word: str, language: str) -> set[str]:
     if language == "german":
         # The stemmer would shorten "ue" to "u", and a stem must begin as its word does.
         return {stem(SPELLED_UMLAUT.sub("E", word)).lower()}
-    if language == "english" and not set(word) & set("aeiouy"):
+    if language == "english" and _VOWELS.isdisjoint(word):
         return {word.removesuffix("s")}  # The stemmer does not know the plurals of abbreviations, such as PDFs.
-    endings = _ACCENTED_ENDINGS.get(language, {})
-    readings = [word, *(word.removesuffix(plain) + endings[plain] for plain in endings if word.endswith(plain))]
-    return {words_of(stem(each)).decode().strip() for each in readings}
+    stems = [stem(word)]
+    if word.endswith(_PLAIN_ENDINGS.get(language, ())):
+        endings = _ACCENTED_ENDINGS[language]
+        stems += [stem(word.removesuffix(plain) + endings[plain]) for plain in endings if word.endswith(plain)]
+    return {each if each.isascii() and each.islower() else words_of(each).decode().strip() for each in stems}
 
 
 @cache

@@ -12,8 +12,7 @@ from __future__ import annotations
 
 import unicodedata
 from collections.abc import Callable, Iterable, Iterator
-from functools import lru_cache
-from itertools import islice
+from itertools import chain, islice
 from string import ascii_lowercase
 
 from raftchat.chat.patterns import lazy_pattern
@@ -22,19 +21,23 @@ from raftchat.search.stems import SPELLED_UMLAUT, languages_of, stems_of
 
 _WORD_MIN = 3
 _LOOSE_MIN = 4
-"""For what is more often a coincidence: a typo, a one-letter Arabic prefix, a form that is not English."""
+"""The shortest word for matches that are often a coincidence: a typo, a one-letter prefix, a non-English form."""
 _PART_MIN = 5
-"""For a part of a compound: "ring" must not find "monitoring"."""
+"""The shortest word that is found as a part of a compound: "ring" must not find "monitoring"."""
 _ENDING_MAX = 9
 _WORD_MAX_BYTES = 128
-_CACHED_WORDS = 1024
+_CACHED_WORDS = 2048
 _UMLAUTS_MAX = 3
+_WITH_FEW_COMPOUNDS = "spanish", "french", "portuguese"
+"""These languages do not count for a part of a word: "frecuente" has no "cuenta"."""
 JUDGED_MAX = 200
-"""The words of one text that are judged for one typed word. Each may need five stemmers, and a text has thousands."""
+"""How many words of one text are judged for one typed word. Each may need five stemmers, and a text has thousands."""
 
 _ELISION = lazy_pattern(r"(?i)\A(?:[cdjlmnst]|(?:jus|lors|puis)?qu)['\u2019\u02bc](?=\w{3})")
 _CHANGING_END = lazy_pattern(r"(?:[ei]|(?<=...)ao?|(?<=..[ae])[lm])\Z")
 """The end of a stem that some forms lack: "polici" and "policy", "make" and "making", "local" and "locais"."""
+_CHANGED_LETTERS = {"e": "i", "i": "y"}
+"""What such forms have in its place: "use" and "using", "tri" and "try"."""
 SPELL_UMLAUTS = str.maketrans({"ä": "ae", "ö": "oe", "ü": "ue"})
 _ARTICLES = ("ال", "ٱل", "وال", "بال", "فال", "كال", "لل", "ولل", "وبال")
 _PARTICLES = dict.fromkeys("بلفك", _LOOSE_MIN) | {"و": _WORD_MIN}
@@ -44,10 +47,23 @@ TO_KATAKANA = {code: code + 0x60 for code in range(0x3041, 0x3097)}
 _TO_HIRAGANA = {katakana: hiragana for hiragana, katakana in TO_KATAKANA.items()}
 
 
-class Variants:
-    """The words that contain one of the `needles`, and that `accepts`. A space in front ties a needle to the start.
+class _Verdicts(dict[bytes, bool]):
+    """Remembers which words are variants. A search asks thousands of times, and `lru_cache` is slow for bytes."""
 
-    The index and the matcher look for the needles in C, so few words reach `accepts`.
+    def __init__(self, accepts: Callable[[str], bool]) -> None:
+        self._accepts = accepts
+
+    def __missing__(self, word: bytes) -> bool:
+        if len(self) == _CACHED_WORDS:
+            self.clear()
+        verdict = self[word] = self._accepts(word.decode(errors="replace"))
+        return verdict
+
+
+class Variants:
+    """A set of words: those that contain one of the `needles`, and for which `accepts` is true.
+
+    A space in front ties a needle to a word's start. Needles are looked for in C, so few words reach `accepts`.
     """
 
     def __init__(self, needles: Iterable[str], accepts: Callable[[str], bool], typo: str = "") -> None:
@@ -55,8 +71,7 @@ class Variants:
         given = set(needles)
         needed = sorted(one.encode() for one in given if not any(each in one for each in given - {one}))
         self.needles = tuple(sorted(needed, key=len, reverse=True))  # A long one has the likeliest candidates.
-        self.accepts = lru_cache(_CACHED_WORDS)(lambda word: accepts(word.decode(errors="replace")))
-        self.looks_inside = not all(needle.startswith(b" ") for needle in self.needles)
+        self.accepts = _Verdicts(accepts).__getitem__
         self.typo = typo.encode()
         self.max_bytes = len((typo + max(typo)).encode()) if typo else _WORD_MAX_BYTES
 
@@ -97,7 +112,7 @@ def similar_to(typed: str, *, open_start: bool, open_end: bool) -> Variants | No
     rules += [_Rule(each, languages, open_start, open_end and len(each) >= _PART_MIN) for each in others - {word, ""}]
     return Variants(
         (needle for rule in rules for needle in rule.needles()),
-        lambda found: any(rule.accepts(found) for rule in rules),
+        (lambda found: any(rule.accepts(found) for rule in rules)) if len(rules) > 1 else rules[0].accepts,
     )
 
 
@@ -130,33 +145,46 @@ def arabic_starts(word: str) -> tuple[str, ...]:
     return "", *_ARTICLES, *(each for each, least in _PARTICLES.items() if len(word) >= least)
 
 
+def _roots_of(word: str, stem: str) -> list[str]:
+    """Return what the words with this stem of a word begin with. Return nothing if the stem is too short to count."""
+    root = _CHANGING_END.sub("", stem)
+    while not word.startswith(root):
+        root = root[:-1]
+    if len(stem) < _WORD_MIN or len(root) < _WORD_MIN - 1:
+        return []
+    if len(root) >= _WORD_MIN or not word.isascii():
+        return [root]
+    # Thousands of words begin with the same two letters.
+    return [root + third for third in {word[2:3], stem[2], _CHANGED_LETTERS.get(stem[2], stem[2])}]
+
+
 class _Rule:
     """Matches the words that consist of an allowed start, perhaps empty, and a form of one word."""
 
     def __init__(self, word: str, languages: tuple[str, ...], open_start: bool, open_end: bool) -> None:
         self._word, self._open_start, self._open_end = word, open_start, open_end
         self._stems: dict[str, set[str]] = {}
-        self._root = word
-        """What all of its forms begin with."""
+        self._roots: dict[str, tuple[str, ...]] = {}
+        """What its forms in each language begin with. A stemmer is slow, and is asked only about such words."""
         for language in languages if word.isalpha() else ():
             for stem in stems_of(word, language):
-                root = _CHANGING_END.sub("", stem)
-                while not self._root.startswith(root):
-                    root = root[:-1]
-                if len(stem) >= _WORD_MIN and len(root) >= _WORD_MIN - 1:
+                if roots := _roots_of(word, stem):
                     self._stems.setdefault(language, set()).add(stem)
-                    self._root = root
+                    self._roots[language] = *self._roots.get(language, ()), *roots
+        self._any_root = word, *chain.from_iterable(self._roots.values())
         self._starts = arabic_starts(word) if languages == ("arabic",) else ("",)
         self._compounds = word.isascii() and word.isalpha() and len(word) >= _PART_MIN
-        self._part = word[: max(len(self._root), _PART_MIN)] if self._compounds or open_start else ""
+        self._part = word[: max(min(map(len, self._any_root)), _PART_MIN)] if self._compounds or open_start else ""
         """What is looked for inside other words."""
 
     def needles(self) -> list[str]:
-        return [f" {start}{self._root}" for start in self._starts] + ([self._part] if self._part else [])
+        beginnings = [f" {start}{root}" for start in self._starts for root in self._any_root]
+        return beginnings + ([self._part] if self._part else [])
 
     def accepts(self, found: str) -> bool:
-        if any(found.startswith(start) and self._is_form(found[len(start) :]) for start in self._starts):
-            return True
+        for start in self._starts:
+            if found.startswith(start) and self._is_form(found[len(start) :]):
+                return True
         at = found.rfind(self._part, 1 if self._open_start else _WORD_MIN) if self._part else -1
         return at > 0 and self._is_form(found[at:], is_part=True)
 
@@ -165,14 +193,16 @@ class _Rule:
         rest = len(found) - len(self._word)
         if found.startswith(self._word) and (not rest or self._open_end or (self._compounds and rest >= _LOOSE_MIN)):
             return True
-        if not (found.startswith(self._root) and rest <= _ENDING_MAX and found.isalpha()):
+        if not (found.startswith(self._any_root) and rest <= _ENDING_MAX and found.isalpha()):
             return False
-        languages, (shorter, longer) = set(self._stems), sorted((len(found), len(self._word)))
-        if found.isascii() and (shorter < _LOOSE_MIN or longer == _LOOSE_MIN):
-            languages &= {"english"}  # To the German stemmer, "offer" is a form of "off", and "care" one of "cars".
-        elif is_part:
-            languages -= {"spanish", "french", "portuguese"}  # They have few compounds: "frecuente" has no "cuenta".
-        return any(self._stems[language] & stems_of(found, language) for language in languages)
+        # To the German stemmer, "offer" is a form of "off", and "care" one of "cars".
+        lengths = len(found), len(self._word)
+        is_short = found.isascii() and (min(lengths) < _LOOSE_MIN or max(lengths) == _LOOSE_MIN)
+        for language, roots in self._roots.items():
+            is_possible = language == "english" if is_short else not (is_part and language in _WITH_FEW_COMPOUNDS)
+            if is_possible and found.startswith(roots) and self._stems[language] & stems_of(found, language):
+                return True
+        return False
 
 
 def corrections_of(typed: str) -> Variants | None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +19,7 @@ from raftchat.config import Config
 from raftchat.search.find import Search
 from raftchat.search.indexer import Extent, Indexer
 from raftchat.search.query import parse
+from raftchat.search.ranking import Ranking
 
 
 class History:
@@ -101,6 +102,20 @@ class History:
         search = self.begin(text, **how)
         list(search.steps())
         return [found.id for found in search.found()]
+
+    def ranking(
+        self, text: str, rooms: Iterable[bytes] | None = None, own: tuple[bytes, ...] = (), before: int = 2**62
+    ) -> Ranking:
+        """`rooms`: those that the searcher may read; None: all. `own`: those that the searcher is in."""
+        state, query = self.state, parse(text, self.state, match="similar", is_ranked=True)
+        keys, replies = state.rooms if rooms is None else rooms, state.conversation.replies
+        return Ranking(self.reader, state, query, keys, own.__contains__, replies=replies, before=before)
+
+    def rank(self, text: str, limit: int = 100, **how: Any) -> list[int]:
+        """Return the first messages of the most relevant conversations, the best first."""
+        ranking = self.ranking(text, **how)
+        list(ranking.steps(0, limit))
+        return [root for _, root in ranking.found]
 
 
 @pytest.fixture

@@ -14,11 +14,10 @@ from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.state import ChatState
 from raftchat.chat.tasks.commands import ImportTask
 from raftchat.config import FEATURE_LEVEL
-from raftchat.search import listed
+from raftchat.search import listed, passage_search
 from raftchat.search.filters import passes
 from raftchat.search.find import Search
 from raftchat.search.query import BadQuery, parse
-from raftchat.search.ranking import Ranking
 from tests.support.storage.search_history import History
 
 ROOMS = "hall", "yard", "vault"
@@ -126,7 +125,7 @@ def test_filters_find_what_a_plain_model_finds(history: History, monkeypatch, co
     assert count > 300
 
 
-def test_ranking_is_the_same_from_the_listed_messages_as_from_the_log(history: History, monkeypatch) -> None:
+def test_ranking_is_the_same_with_and_without_the_list_of_a_filters_messages(history: History, monkeypatch) -> None:
     history.commit(raise_level(FEATURE_LEVEL))
     model = Model(history, Random(1))
     for number in range(60):
@@ -134,13 +133,11 @@ def test_ranking_is_the_same_from_the_listed_messages_as_from_the_log(history: H
         for _ in range(3 if number > 10 else 0):
             model.change()
 
-    def ranked(text: str, few_max: int) -> list[tuple[int, int]]:
-        monkeypatch.setattr(listed, "FEW_MAX", few_max)
-        query = parse(text, history.state, is_ranked=True)
-        rooms, replies = [b"hall", b"yard"], history.state.conversation.replies
-        ranking = Ranking(history.reader, history.state, query, rooms, bool, replies=replies, before=2**62)
-        list(ranking.steps(0, 100))
-        return ranking.found
+    history.seal()
+
+    def ranked(text: str, listed_max: int) -> list[int]:
+        monkeypatch.setattr(passage_search, "LISTED_MAX", listed_max)
+        return history.rank(text, rooms=[b"hall", b"yard"])
 
     for text in ("is:pinned red blue", "is:open red", "has:replies red -blue", "has:👀 blue", "assignee:ada red blue"):
         assert ranked(text, 1000) == ranked(text, 0) != [], text

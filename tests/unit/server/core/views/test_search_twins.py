@@ -24,7 +24,7 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.notes import SetNote
 from raftchat.config import Config
-from raftchat.search import ranking
+from raftchat.search import combinations, passage_search, ranking
 from raftchat.search.indexer import Extent, Indexer
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.manual_maintenance import ManualMaintenance, compact_all
@@ -58,6 +58,7 @@ QUERIES = [
     "jam from:zoe",
     "budget has:file",
     "printer has:replies",
+    "office wifi has:👍",
     "in:hall",
     "memo toner",
 ]
@@ -177,8 +178,11 @@ def require_answers(twin: Twin, expected: dict[tuple[str, str], list[Any]]) -> N
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(2, 20))])
 def test_answers_tell_nothing_of_unreadable_text(worker, tmp_path_factory, monkeypatch, seed):
-    for name, value in {"QUOTA": 30 if seed % 2 else 1000, "FILE_QUOTA": 8, "SAMPLE": 20, "TIER": 7}.items():
+    for name, value in {"QUOTA": 12 if seed % 2 else 1000, "FILE_QUOTA": 8, "SAMPLE": 20, "TIER": 7}.items():
         monkeypatch.setattr(ranking, name, value)
+    monkeypatch.setattr(ranking, "COMBINED_MAX", 4)
+    monkeypatch.setattr(passage_search, "COMBINATIONS", 5)
+    monkeypatch.setattr(combinations, "BATCH_HITS", 20)
     with running(tmp_path_factory.mktemp("twin"), config=FAST) as second:
         one, other = Twin(worker, Random(seed), Random(-seed - 100)), Twin(second, Random(seed), Random(seed + 200))
         one.live_through_story()
