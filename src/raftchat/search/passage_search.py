@@ -30,8 +30,10 @@ from raftchat.search.ranked_words import RankedWords
 
 COMBINATIONS = 150
 """How many conversations are collected from all of history because words come together in them."""
-LISTED_MAX = 250_000
-"""Listing a filter's messages ends above this number. So many pass it that the quotas are soon used up anyway."""
+LISTED_MAX = 150_000
+"""The messages of a filter are not listed if they seem to be more. So many pass that the quotas are soon used up."""
+_LISTED_SAMPLE = 20_000
+"""How many are listed before their number is estimated, from the share of the rooms that they came from."""
 _STEP_BYTES = 64 * 1024
 _STEP_LISTED = 2_000
 _STEP_LOOK_UPS = 4
@@ -236,13 +238,13 @@ class MessageSearch(PassageSearch):
         """Note the messages that a filter such as `is:pinned` lists, so that the index can pass over all others."""
         if (condition := rarest(self._filters)) is None:
             return
-        listed, left = ListedIds(), LISTED_MAX
-        first_id = 0 if is_of_thread(condition) else self._ids.start
-        for messages in condition.lists(Scope(self._state, self._sees, range(first_id, self._ids.stop), False)):
-            count = _STEP_LISTED
-            while count == _STEP_LISTED:
-                count = listed.add(islice(messages, _STEP_LISTED))
-                if (left := left - count) < 0:
+        ids = range(0 if is_of_thread(condition) else self._ids.start, self._ids.stop)
+        lists, listed, count = list(condition.lists(Scope(self._state, self._sees, ids, False))), ListedIds(), 0
+        for done, messages in enumerate(lists, 1):
+            added = _STEP_LISTED
+            while added == _STEP_LISTED:
+                count += (added := listed.add(islice(messages, _STEP_LISTED)))
+                if count * (len(lists) / done if count > _LISTED_SAMPLE else 1) > LISTED_MAX:
                     return
                 yield
         self._listed = listed
