@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 from hashlib import sha256
 from pathlib import Path
 from random import Random
@@ -18,7 +17,7 @@ from raftchat.chat.files.texts import NoteFileText
 from raftchat.config import FEATURE_LEVEL
 from raftchat.search import combinations, passage_search, ranking
 from raftchat.search.index_file import IndexFile, build_run, open_index
-from raftchat.search.passage_search import MessageSearch, PassageSearch, Source
+from raftchat.search.passage_search import MessageSearch, Source
 from raftchat.search.query import PARTS_MAX, BadQuery, parse
 from raftchat.search.ranked_words import RankedWords
 from tests.support.storage.search_history import History
@@ -322,14 +321,3 @@ def test_posts_after_the_first_page_change_no_weight(history, monkeypatch):
     later = history.ranking("printer toner jam", before=last + 1)
     list(later.steps(0, 100))
     assert all(later._scorer.weight_of(word) == first._scorer.weight_of(word) for word in (1, 2, 4))
-
-
-def test_ranking_leaves_no_search_to_the_collector_of_garbage(history):
-    post_with_file(history, "printer", "toner")
-    gc.collect()
-    gc.disable()
-    try:
-        assert history.rank("printer toner")
-        assert not [each for each in gc.get_objects() if isinstance(each, PassageSearch)]
-    finally:
-        gc.enable()

@@ -114,7 +114,8 @@ class _Page:
             state,
             wanted,
             dict.fromkeys(keys),
-            self._is_own,
+            # A method here would make a cycle, which keeps the ranking in memory until a collection of garbage.
+            lambda key: session is not None and is_in_room(state, session.account.id, key),
             replies=services.replica.replies,
             before=cursor.before,
             with_notes=with_notes,
@@ -126,9 +127,6 @@ class _Page:
         """Return the keys of private rooms, and of those that may have a note without any message."""
         with_note = [key for key, _ in self._state.notes.all()] if with_notes else []
         return [*self._services.visibility.private_rooms(self._session), *with_note]
-
-    def _is_own(self, key: bytes) -> bool:
-        return self._session is not None and is_in_room(self._state, self._session.account.id, key)
 
     def steps(self, most: int) -> Generator[None]:
         yield from self._ranking.steps(self._cursor.place, most)

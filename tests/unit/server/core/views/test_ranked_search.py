@@ -1,5 +1,8 @@
 """`GET /search?order=relevance`: the rows, their pages, and what may change while a page is made."""
 
+import gc
+
+from raftchat.search.passage_search import PassageSearch
 from tests.support.rest import problem
 from tests.support.server.team import Office
 
@@ -59,3 +62,16 @@ def test_bad_cursor_is_refused(worker):
     team = Office(worker)
     for query in ("order=relevance&cursor=7", "order=relevance&cursor=", "order=relevance&cursor=1-x", "cursor=1-2"):
         problem(team.ask("GET", f"/search?q=a&{query}"), 400, "invalid_query", retryable=False)
+
+
+def test_page_frees_its_searches_without_a_collection_of_garbage(worker):
+    """Each holds megabytes, and a worker collects rarely."""
+    team = Office(worker)
+    team.write(team.zoe, "printer toner")
+    gc.collect()
+    gc.disable()
+    try:
+        assert ranked(team, "printer toner")
+        assert PassageSearch not in {base for each in worker.call(gc.get_objects) for base in type(each).__bases__}
+    finally:
+        gc.enable()
