@@ -17,8 +17,16 @@ from tests.packaging.installing import run
 from tests.packaging.roots import debian, inside
 from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
+from tests.support.sample_files import docx, pdf
 
 pytestmark = [pytest.mark.wheels, pytest.mark.timeout(1800)]
+
+READ_DOCUMENT = """
+import asyncio
+from raftchat.config import Config
+from raftchat.server.core.files.text_reading import read_in_child
+print(asyncio.run(read_in_child(Config(), open("/document", "rb"))).beginning)
+"""
 
 
 def test_lintian_finds_no_error_that_is_not_explained() -> None:
@@ -56,9 +64,10 @@ def test_dependencies_suffice_on_a_minimal_debian_and_a_purge_leaves_nothing(tmp
     said = shell("umask 077; apt-get update; apt-get install -y --no-install-recommends /package.deb")
     assert "raft-chat service install" in said
     assert __version__ in run(*inside(root, user="65534:65534"), "raft-chat", "version")
-    shell(
-        "raft-chat --help; /usr/lib/raft-chat/python -c 'import acme.client, lxml.etree, pypdfium2, uvloop, webauthn'"
-    )
+    shell("raft-chat --help; /usr/lib/raft-chat/python -c 'import acme.client, lxml.etree, uvloop, webauthn'")
+    for document in (pdf("Café"), docx("Café"), "Un Café à la crème, s'il vous plaît".encode("cp1252")):
+        (root / "document").write_bytes(document)
+        assert "Café" in run(*inside(root), "/usr/lib/raft-chat/python", "-c", READ_DOCUMENT)
     assert not shell("command -v gcc pip pip3 python3 || true; dpkg --verify raft-chat")
     assert "warning" not in shell("dpkg --purge raft-chat")
     assert not shell("find /etc /usr /lib/ -name '*raft-chat*'")
