@@ -51,7 +51,7 @@ export class Unseen {
     const missed = this.#firstMissed(meant);
     const wanted = Math.max(reached, this.#furthest);
     const isHeld = missed <= wanted;
-    this.#furthest = isHeld && !loading ? wanted : 0;
+    if (!loading) this.#furthest = isHeld ? wanted : 0;
     const mention = this.#mentionStop(meant, isHeld);
     this.#timeline.keepsUnread = mention !== null;
     this.#next = mention ?? this.#threadStop(first, last);
