@@ -48,7 +48,7 @@ def test_a_mention_beyond_what_the_cluster_counts_is_not_passed(new_context, nod
     page = visit(new_context().pages[0], node, "/#/elsewhere")
     log_in(page, node, "Ada")
     page.evaluate(f"location.hash = '#/general/{bob.say('the end')}'")
-    page.get_by_role("button", name="Jump to unread").click()
+    page.get_by_role("button", name="Jump to your mention").click()
     expect(row(page, one)).to_be_in_viewport()
 
 
