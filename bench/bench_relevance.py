@@ -123,7 +123,7 @@ def node(corpus: Corpus) -> Iterator[Node]:
         history.make(node.data_dir, messages=MESSAGES, rooms=ROOMS, size_bytes=130, urls=cluster.peers, given=records)
         node.start()
         node.wait_ready(600)
-        wait_for("all is indexed", lambda: store(node)["Lag"] == 0 and store(node)["SearchLag"] < 30_000, 1200, 1)
+        wait_for("all is indexed", lambda: store(node)["Lag"] == 0 and store(node)["SearchLag"] < 2_000, 1200, 1)
         yield node
 
 

@@ -139,7 +139,7 @@ class Config:
 
     # Search (search/)
     search_step_bytes: int = 4 * MIB
-    """The log is indexed in steps of this size. A search scans the rest."""
+    """The log is indexed in steps of this size. In a quiet log, a search scans at most a sixteenth of one."""
     search_limit_default: int = 20
     """Results on a page of a search."""
     search_limit_max: int = 100

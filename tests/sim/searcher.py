@@ -90,7 +90,8 @@ class Searcher(Client):
     def _index(self, node: SimNode, segment: Mapped) -> AbstractContextManager[IndexFile]:
         random, data = self._random, self._indexes.get((node.id, segment.path), b"")
         if random.random() < 0.4:
-            position, run = next_run(segment, IndexFile.of_bytes(data), random.randint(500, 4000), sealed=True)
+            runs = IndexFile.of_bytes(data).runs(segment)
+            position, run = next_run(segment, runs, random.randint(500, 4000), may_be_short=True)
             data = data[:position] + (run[: len(run) // 2] if random.random() < 0.1 else run)
             self._indexes[node.id, segment.path] = data
         return nullcontext(IndexFile.of_bytes(data))

@@ -2,6 +2,9 @@
 
 Nothing waits for it, and none of its failures stops the node: searches scan what has no index. It indexes only
 committed entries. The log deletes an index together with its segment, so words leave the disk with their text.
+
+A team needs weeks to fill a run, and each search would scan those messages. So the newest ones get a *provisional* run,
+which the next run replaces. Many short runs would be no better, because a search looks each word up in each run.
 """
 
 from __future__ import annotations
@@ -12,6 +15,7 @@ import logging
 import os
 import time
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import NamedTuple, Protocol
 
 from raftchat._log import LogError, Mapped
@@ -24,11 +28,15 @@ from raftchat.log.mapping import map_read_only
 from raftchat.search._match import Records
 from raftchat.search._runs import Damaged
 from raftchat.search.author_indexer import AuthorIndexer
-from raftchat.search.index_file import IndexFile, after, build_run, open_index, path_of
+from raftchat.search.index_file import Run, after, build_run, open_index, path_of
 
 log = logging.getLogger(__name__)
 
 _PROGRESS_INTERVAL_S = 5
+_PROVISIONAL_INTERVAL_S = 10
+"""Under load, a run is full before that, so nothing is indexed twice."""
+_PROVISIONAL_SHARE = 1 / 16
+"""A provisional run is due when this share of a step has no index."""
 _RESERVED_SEGMENTS = 3
 """Free disk space that is left to the log, besides the ballast."""
 
@@ -52,6 +60,8 @@ class Extent(NamedTuple):
 
 
 class _Indexed(NamedTuple):
+    final_offset: int
+    """In the segment: of the first record that has no run, or only a provisional one."""
     offset: int
     """In the segment: of the first record without an index."""
     next_index: int
@@ -59,15 +69,14 @@ class _Indexed(NamedTuple):
     """Of the index file."""
 
 
-def next_run(segment: Mapped, index: IndexFile, step_bytes: int, *, sealed: bool) -> tuple[int, bytes]:
-    """Where the usable part of the index ends, and the run to write there; empty: none is due.
+def next_run(segment: Mapped, runs: Sequence[Run], step_bytes: int, *, may_be_short: bool) -> tuple[int, bytes]:
+    """Return where these runs end in the index file, and the run to write there, which is empty if none is due.
 
-    `sealed`: no entry will follow, so the last run may be short. Raises CorruptLog, Damaged, OSError.
+    Raises CorruptLog, OSError.
     """
-    runs = index.runs(segment)
     start, first_index = after(segment, runs)
     end, _ = Records(segment).skip(start, first_index, step_bytes)
-    is_due = end - start >= (1 if sealed else step_bytes)
+    is_due = end - start >= (1 if may_be_short else step_bytes)
     return runs[-1].next_position if runs else 0, build_run(segment, start, end) if is_due else b""
 
 
@@ -79,6 +88,8 @@ class Indexer:
         self._reserved_bytes = (_RESERVED_SEGMENTS + config.ballast_segments) * config.segment_size_bytes
         self._indexed: dict[str, _Indexed] = {}
         """By the segment's path."""
+        self._provisional: dict[str, int] = {}
+        """Where a provisional run begins, by the segment's path. A restart forgets it, and so keeps that run."""
         self._authors = AuthorIndexer(self._require_space)
         self._unreadable: set[str] = set()
         self._complete: Sequence[Segment] = ()
@@ -99,12 +110,13 @@ class Indexer:
         return [(extent.segments[-1], extent.commit_index), *committed]
 
     def _of(self, segment: Segment) -> _Indexed:
-        return self._indexed.get(segment.path) or _Indexed(0, segment.base_index, 0)
+        return self._indexed.get(segment.path) or _Indexed(0, 0, segment.base_index, 0)
 
     def check_files(self, extent: Extent) -> None:
         """Notice the indexes that somebody has removed or cut, and forget the segments that are gone."""
         live = {segment.path for segment in extent.segments}
         self._unreadable &= live
+        self._provisional = {path: position for path, position in self._provisional.items() if path in live}
         self._authors.check_files(live)
         self._indexed = {
             path: indexed
@@ -126,38 +138,60 @@ class Indexer:
             if each.last_index <= extent.commit_index
         )
 
+    def write_provisional_run(self, extent: Extent) -> None:
+        """Index the newest entries if enough of them wait, although they fill no run. Raises OSError."""
+        active = extent.segments[-1]
+        if extent.active_used_bytes - self._of(active).offset >= _PROVISIONAL_SHARE * self._step_bytes:
+            self._try_extend(active, extent.commit_index, is_provisional=True)
+
     def _write_run(self, extent: Extent) -> bool:
         for segment, last_index in self._pending(extent):
             is_active = segment is extent.segments[-1]
-            if segment.path in self._unreadable or last_index < segment.base_index:
+            if is_active and extent.active_used_bytes - self._of(segment).final_offset < self._step_bytes:
                 continue
-            if is_active and extent.active_used_bytes - self._of(segment).offset < self._step_bytes:
-                continue
-            try:
-                if self._extend(_mapped(segment, last_index), not is_active and last_index == segment.last_index):
-                    return True
-            except FileNotFoundError:
-                continue  # Compaction or a new leader was quicker.
-            except LogError as error:
-                self._unreadable.add(segment.path)
-                log.warning("A segment cannot be indexed for search: %s", error, extra={"path": segment.path})
+            if self._try_extend(segment, last_index, is_sealed=not is_active and last_index == segment.last_index):
+                return True
         return False
 
-    def _extend(self, segment: Mapped, sealed: bool) -> bool:
-        with open_index(segment) as index:
-            try:
-                runs = index.runs(segment)
-                offset, next_index = after(segment, runs)
-                position, run = next_run(segment, index, self._step_bytes, sealed=sealed)
-            except Damaged:
-                os.unlink(path_of(segment.path))
-                return True
-        if sealed and not run:
-            next_index = segment.last_index + 1
-        self._indexed[segment.path] = _Indexed(offset, next_index, position)
+    def _try_extend(
+        self, segment: Segment, last_index: int, *, is_sealed: bool = False, is_provisional: bool = False
+    ) -> bool:
+        """Write a segment's next run if one is due, and return whether its index file has changed."""
+        if segment.path in self._unreadable or last_index < segment.base_index:
+            return False
+        try:
+            return self._extend(_mapped(segment, last_index), is_sealed=is_sealed, is_provisional=is_provisional)
+        except Damaged:
+            os.unlink(path_of(segment.path))
+            return True
+        except FileNotFoundError:
+            pass  # Compaction or a new leader was quicker.
+        except LogError as error:
+            self._unreadable.add(segment.path)
+            log.warning("A segment cannot be indexed for search: %s", error, extra={"path": segment.path})
+        return False
+
+    def _extend(self, segment: Mapped, *, is_sealed: bool, is_provisional: bool) -> bool:
+        final = self._note_runs(segment)
+        position, run = next_run(segment, final, self._step_bytes, may_be_short=is_sealed or is_provisional)
         if run:
             self._write(segment, position, run)
+            self._provisional.pop(segment.path, None)
+            if is_provisional:
+                self._provisional[segment.path] = position
+            self._note_runs(segment)
+        elif is_sealed:
+            self._indexed[segment.path] = self._indexed[segment.path]._replace(next_index=segment.last_index + 1)
         return bool(run)
+
+    def _note_runs(self, segment: Mapped) -> list[Run]:
+        """Remember how far a segment's index reaches, and return its runs but a provisional one. Raises Damaged."""
+        with open_index(segment) as index:
+            runs = index.runs(segment)
+        final = runs[:-1] if runs and runs[-1].position == self._provisional.get(segment.path) else runs
+        size_bytes = runs[-1].next_position if runs else 0
+        self._indexed[segment.path] = _Indexed(after(segment, final)[0], *after(segment, runs), size_bytes)
+        return final
 
     def _require_space(self, path: str, size_bytes: int) -> None:
         if free_bytes(os.path.dirname(path)) - size_bytes < self._reserved_bytes:
@@ -166,16 +200,25 @@ class Indexer:
     def _write(self, segment: Mapped, position: int, run: bytes) -> None:
         path = path_of(segment.path)
         self._require_space(path, len(run))
+        if _size_bytes(path) > position:
+            self._require_space(path, position + len(run))
+            _shorten(path, position)
         flags = os.O_WRONLY | os.O_CLOEXEC | (0 if position else os.O_CREAT)
         with open(os.open(path, flags, 0o600), "wb") as file:
             # The log unlinks a segment before its index. So either it sees this file, or we see no segment.
             if not os.path.exists(segment.path):
                 os.unlink(path)
                 raise FileNotFoundError(segment.path)
-            if os.fstat(file.fileno()).st_size != position:
-                file.truncate(position)
             file.seek(position)
             file.write(run)
+
+
+def _shorten(path: str, size_bytes: int) -> None:
+    """Replace an index file by a copy of its beginning. A search that has it open would take a change for damage."""
+    with open(path, "rb") as old:
+        os.unlink(path)
+        with open(path, "xb", opener=partial(os.open, mode=0o600)) as new:
+            os.sendfile(new.fileno(), old.fileno(), 0, size_bytes)
 
 
 def _size_bytes(path: str) -> int:
@@ -201,6 +244,8 @@ class IndexerThread(WatchedThread):
         self._retry_s = config.store_retry_ms / 1000
         self._extent = extent
         self._on_lag = on_lag
+        self._written_s = time.monotonic()
+        """When a run was last written, or a provisional one considered."""
         self._wake = WatchedEvent()
         self._stopping = WatchedEvent()
 
@@ -239,11 +284,21 @@ class IndexerThread(WatchedThread):
             if not (failing or self._stopping.is_set()):
                 self._wake.wait(self._retry_s)
 
+    def _step(self, extent: Extent) -> bool:
+        """Take the indexer's next step, and return whether one was due. After a pause, write a provisional run."""
+        if self._indexer.step(extent):
+            self._written_s = time.monotonic()
+            return True
+        if time.monotonic() - self._written_s >= _PROVISIONAL_INTERVAL_S:
+            self._written_s = time.monotonic()
+            self._indexer.write_provisional_run(extent)
+        return False
+
     def _catch_up(self) -> None:
         began_s = logged_s = time.monotonic()
         while not self._stopping.is_set():
             extent = self._extent()
-            has_written = self._indexer.step(extent)
+            has_written = self._step(extent)
             self._on_lag(lag := self._indexer.lag_entries(extent))
             if not has_written:
                 if logged_s != began_s:

@@ -15,8 +15,9 @@ from raftchat._log import CorruptLog
 from raftchat.chat.messages.message import encode_post
 from raftchat.search import index_file, indexer
 from raftchat.search._runs import Damaged, build_tables
-from raftchat.search.index_file import IndexFile
+from raftchat.search.index_file import IndexFile, open_index
 from raftchat.search.indexer import Indexer
+from raftchat.search.query import parse
 from tests.support.storage.search_history import History
 
 
@@ -36,6 +37,34 @@ def test_the_active_segment_is_indexed_in_steps_and_a_restart_builds_nothing_aga
     again.state = history.state
     assert (again.index(), again.indexer.lag_entries(again.extent())) == (0, 0)
     assert not orphan.exists()
+
+
+@pytest.mark.parametrize("pause", [1, 3, 12])
+def test_provisional_runs_index_the_newest_messages_and_leave_the_same_index(history, tmp_path_factory, pause):
+    def runs(history: History) -> list[tuple[int, int]]:
+        (segment,) = history.reader.mapped(history.state.applied_index)
+        return [(run.start, run.end) for run in IndexFile.of_bytes(history.files()[0].read_bytes()).runs(segment)]
+
+    quiet, busy = History(tmp_path_factory.mktemp("quiet")), history
+    for number, id in enumerate(ids := fill(busy)[::-1], 1):
+        assert quiet.post(f"needle {number - 1}" + " hay" * 100) == id
+        quiet.index()
+        if number % pause == 0:
+            quiet.indexer.write_provisional_run(quiet.extent())
+            assert (quiet.indexer.lag_entries(quiet.extent()), quiet.find("needle")) == (0, ids[:number][::-1])
+    busy.index()
+    assert runs(quiet)[:-1] == runs(busy)
+
+
+def test_search_keeps_the_provisional_run_that_is_replaced_while_it_reads(history: History) -> None:
+    history.post("needle" + " hay" * 100)
+    history.indexer.write_provisional_run(history.extent())
+    (segment,) = history.reader.mapped(history.state.applied_index)
+    with open_index(segment) as index:
+        (run,) = index.runs(segment)
+        fill(history)
+        assert history.index() == 2
+        assert index.candidates(run, parse("needle", history.state).clauses) == 1
 
 
 @pytest.mark.slow
