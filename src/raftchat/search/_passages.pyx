@@ -22,6 +22,7 @@ cdef enum:
     OPENING_WORDS = 12
     NEAR_WORDS = 3
     WORDS_PER_COST = 32                 # A text uses 1 of a quota, and 1 more for so many words.
+    FILE_COST = 100                     # A file uses this instead of the 1, because its message is read too.
     LANES_MAX = WORDS_MAX + 2
     PAIR_BITS = 12
 
@@ -82,7 +83,7 @@ cdef class Quotas:
                 taken.append(passage)
             for at in range(self.count - 1, -1, -1):
                 if not self.lanes[at] & ~passage.words:
-                    self.left[at] -= 1 + passage.length // WORDS_PER_COST
+                    self.left[at] -= (FILE_COST if passage.is_file else 1) + passage.length // WORDS_PER_COST
                     if self.left[at] <= 0:
                         self.count -= 1
                         self.lanes[at], self.left[at] = self.lanes[self.count], self.left[self.count]

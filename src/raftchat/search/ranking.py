@@ -37,7 +37,7 @@ from raftchat.search.ranked_words import PLAIN_WORDS_MAX, RankedWords
 QUOTA = 1_000
 """About how many short messages the quotas of a query's words add up to. A long message counts as several."""
 FILE_QUOTA = 30_000
-"""The quota for the texts of files, which is about 6 MB."""
+"""The quota for the texts of files, which is about 6 MB, or 300 short files."""
 SAMPLE = 500
 """How many of the newest short messages are read to estimate how common each word is."""
 _LONG_WORDS = 16
