@@ -13,7 +13,7 @@
 | `indexer.py` | keeps the indexes of a log up to date |
 | `_match.pyx`, `find.py` | search a log, newest first |
 | `listed.py` | searches among the messages that a filter lists, without the log's index |
-| `in_files.py`, `file_passages.py` | find messages by the text inside their files, and quote that |
+| `in_files.py`, `entry_words.py`, `file_passages.py` | find messages by the text inside their files, and quote that |
 | `ranked_words.py`, `_passages.pyx`, `passage_search.py` | collect the texts that have any word of a query |
 | `_proposals.pyx`, `combinations.py` | find the conversations of all history in which those words come together |
 | `_scores.pyx`, `conversations.py`, `ranking.py` | order conversations by relevance |

@@ -2,8 +2,7 @@
 
 An edit is indexed where it lies, which is after its post. The search goes from the newest entry to the oldest, so it
 has seen a message's edits when it reaches the post. The state tells which of these records holds the present text.
-A message whose files may have a word of the query is compared apart from the others, once the search has passed its ID
-(`in_files.py`).
+A message whose files may decide is compared together with them, once the search has passed its ID (`in_files.py`).
 
 A search fails if it comes to a damaged record, which might have matched. The index leads most searches past it.
 
@@ -119,7 +118,7 @@ class Search:
         self._taken: set[int] = set()
         """The IDs in it."""
         ids = range(self._first_id, self._before if in_files else 0)
-        self._files = InFiles(reader, state, query.clauses, ids, sees)
+        self._files = InFiles(reader, state, query.clauses, ids, sees, index_of, newest_first=self._is_newest_first)
         self._start = self._before if self._is_newest_first else self._first_id - 1
         self._searched: int | None = self._start
         """Like `cursor`, but without regard to the candidates of `_files`."""
@@ -131,23 +130,21 @@ class Search:
         return self.cursor != self._start
 
     def steps(self) -> Generator[None]:
-        yield from self._files.steps(self._index_of)
-        with_files = sorted(self._files.candidates.items(), reverse=not self._is_newest_first)
         with closing(self._search_messages()) as steps:
             for _ in steps:
-                yield from self._catch_up(with_files)
+                yield from self._catch_up()
         self._searched = None
-        yield from self._catch_up(with_files)
+        yield from self._catch_up()
 
-    def _catch_up(self, with_files: list[tuple[int, bytes]]) -> Iterator[None]:
-        """Compare the messages at the list's end that the search has passed, with their files, and move the cursor."""
-        while with_files and self._has_passed(with_files[-1][0]) and not self._is_beyond_page(with_files[-1][0]):
-            id, key = with_files.pop()
-            found = Found(id, key, self._state.changes.version_of(id))
-            if self.is_current(found):
-                if self._files.matches(id, found.entry):
-                    self._offer(found)
-                self.cursor = id
+    def _catch_up(self) -> Iterator[None]:
+        """Compare the candidates of `_files` that the search has passed, and move the cursor."""
+        while (id := self._files.next_id) is not None and self._has_passed(id) and not self._is_beyond_page(id):
+            if candidate := (yield from self._files.take_next()):
+                found = Found(id, candidate.key, self._state.changes.version_of(id))
+                if self.is_current(found):
+                    if self._files.matches(candidate, found.entry):
+                        self._offer(found)
+                    self.cursor = id
             yield
         self.cursor = self._searched
         yield
@@ -211,7 +208,7 @@ class Search:
 
     def _take(self, entry: int, key: bytes, is_edit: bool) -> None:
         number = self._edited_by(entry) if is_edit else entry
-        if number not in self._files.candidates:
+        if not self._files.takes_over(number, key):
             self._offer(Found(number, key, entry))
 
     def _offer(self, found: Found) -> None:

@@ -1,27 +1,34 @@
-"""Lists the messages whose files may have a word of a query, and compares each together with its files.
+"""Lists the messages that may satisfy a query with the help of their files, and compares each with its files.
 
 A file's text is an entry of its own, anywhere after its post, and is long. So the index is first asked which files
-have which of the query's words. `find.py` then compares their messages in the order of the page, until that is full.
+have which of the query's words. If these are few, they are listed at once. Otherwise the files are listed in batches,
+in the order of the page, so that a common word costs only as much as it takes to fill the page (`find.py`).
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager
-from itertools import batched
+import heapq
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
+from contextlib import closing
+from typing import NamedTuple
 
-from raftchat._log import CorruptLog, Mapped, pack
+from raftchat._log import pack
 from raftchat.chat.commands import KIND_EDIT, KIND_POST
 from raftchat.chat.entries import Entry
+from raftchat.chat.files.text_rows import FileText
 from raftchat.chat.state import ChatState
-from raftchat.search._match import Matcher, Records
-from raftchat.search._runs import Damaged
-from raftchat.search.index_file import IndexFile, Reader, Run, after, discard_index, runs_of
+from raftchat.search._match import Matcher
+from raftchat.search.entry_words import EntryWords, IndexOf
+from raftchat.search.index_file import Reader
 from raftchat.search.query import Clause
 
 IS_FILE_TEXT = Clause((b" :text ",))
 IS_NO_FILE_TEXT = IS_FILE_TEXT._replace(negated=True)
-_STEP_FILES = 256
+_HAS_FILE = Clause((b" :file ",))
+FEW_MAX = 1_000
+"""If no more files may have a word of the query, they are listed at once."""
+BATCH_MIN, BATCH_MAX = 256, 2_048
+"""The files in the first batch, and in the largest. Each batch is twice as large as the one before."""
 
 
 def wanted_words(clauses: Sequence[Clause]) -> list[Clause]:
@@ -29,74 +36,114 @@ def wanted_words(clauses: Sequence[Clause]) -> list[Clause]:
     return [clause for clause in clauses if clause.is_text and not clause.negated]
 
 
+class Candidate(NamedTuple):
+    id: int
+    key: bytes
+    words: int
+    """A bit for each wanted word that the message's files may have."""
+
+
 class InFiles:
-    """Exhaust `steps()`, then ask `matches` for the `candidates`. Both raise the log's read errors."""
+    """While there is a `next_id`, exhaust `take_next`, and ask `matches`. Both raise the log's read errors."""
 
     def __init__(
-        self, reader: Reader, state: ChatState, clauses: Sequence[Clause], ids: range, sees: Callable[[bytes], bool]
+        self,
+        reader: Reader,
+        state: ChatState,
+        clauses: Sequence[Clause],
+        ids: range,
+        sees: Callable[[bytes], bool],
+        index_of: IndexOf,
+        *,
+        newest_first: bool,
     ) -> None:
         """Only messages with these `ids` become candidates, in the rooms whose key `sees` accepts."""
-        self._reader = reader
-        self._state = state
-        self._ids = ids
+        self._reader, self._changes, self._texts = reader, state.changes, state.files.texts
+        self._ids = ids if ids and self._texts else range(0)
         self._sees = sees
+        self._last_index = state.applied_index
+        self._sign = -1 if newest_first else 1
         self._words = wanted_words(clauses)
-        excluded = [each._replace(negated=False, unless=b"") for each in clauses if each.is_text and each.negated]
-        self._looked_up = [*self._words, *excluded]
         self._others = [clause for clause in clauses if clause not in self._words]
+        self._entry_words = EntryWords(reader, self._last_index, index_of, self._words)
         self._matcher = Matcher(clauses, 0, 0)
         self._matchers_of_rest: dict[int, Matcher] = {}
-        self.candidates: dict[int, bytes] = {}
-        """The ID and room key of each message whose files may have a wanted or an excluded word."""
-        self._words_in_files: dict[int, int] = {}
-        """For each candidate, a bit for each of `_looked_up` that its files may have."""
+        self._unlisted = self._ids if self._words else range(0)
+        self._batch = 0
+        """The size of the next batch. 0: it is not known yet whether the files are few."""
+        self._candidates: dict[int, Candidate] = {}
+        self._order: list[int] = []
+        """A heap of the candidates' IDs, times `_sign`."""
 
-    def steps(self, index_of: Callable[[Mapped], AbstractContextManager[IndexFile]]) -> Iterator[None]:
-        texts = self._state.files.texts
-        for segment in self._reader.mapped(self._state.applied_index) if self._looked_up and self._ids else ():
-            if texts.any_between(max(self._ids.start, segment.base_index), segment.last_index):
-                with index_of(segment) as index:
-                    yield from self._in_segment(segment, index)
+    @property
+    def next_id(self) -> int | None:
+        """The first message, in the order of the page, that is a candidate or may yet become one."""
+        places = self._order[:1] + [self._sign * id for id in self._unlisted[:: self._sign][:1]]
+        return self._sign * min(places) if places else None
 
-    def _in_segment(self, segment: Mapped, index: IndexFile) -> Iterator[None]:
-        texts, first_index = self._state.files.texts, segment.base_index
-        for run in runs_of(segment, index):
-            if texts.any_between(max(self._ids.start, first_index), run.last_index):
-                try:
-                    yield from self._in_run(Records(segment), index, run)
-                except (Damaged, CorruptLog) as error:
-                    if isinstance(error, Damaged):
-                        discard_index(segment, index, error)
-                    break
-            _, first_index = after(segment, [run])
-        # A text without an index may have any word.
-        entries = texts.entries_between(first_index, segment.last_index)
-        yield from self._add_candidates(entries, (1 << len(self._looked_up)) - 1)
+    def take_next(self) -> Generator[None, None, Candidate | None]:
+        """Return the candidate at `next_id`. If that is not listed yet, list more and return None."""
+        if self.next_id not in self._unlisted:
+            return self._candidates.pop(self._sign * heapq.heappop(self._order))
+        yield from self._list_batch() if self._batch else self._list_if_few()
+        return None
 
-    def _in_run(self, records: Records, index: IndexFile, run: Run) -> Iterator[None]:
-        for number, word in enumerate(self._looked_up):
-            if found := index.candidates(run, [IS_FILE_TEXT, word]):
-                bits = found.to_bytes((found.bit_length() + 7) // 8, "little")
-                yield from self._add_candidates(records.indexes(index.steps(run), bits), 1 << number)
-            yield
+    def takes_over(self, id: int, key: bytes) -> bool:
+        """Make a matching message a candidate if its files may have an excluded word. Return whether it is one."""
+        may_exclude = id in self._ids and any(each.is_text for each in self._others) and self._texts.of_message(id)
+        if may_exclude:
+            self._add(Candidate(id, key, 0))
+        return bool(may_exclude)
 
-    def _add_candidates(self, entries: Sequence[int], words: int) -> Iterator[None]:
-        """Add the messages whose files have their texts in these ascending entries. `words` has a bit for each word."""
-        for batch in batched(entries, _STEP_FILES, strict=False):
-            messages = self._state.files.texts.messages_between(batch[0], batch[-1])
-            for id, key in filter(None, map(messages.get, batch)):
-                if id in self._ids and self._sees(key):
-                    self.candidates[id] = key
-                    self._words_in_files[id] = self._words_in_files.get(id, 0) | words
-            yield
+    def _add(self, new: Candidate) -> None:
+        if (known := self._candidates.get(new.id)) is None:
+            heapq.heappush(self._order, self._sign * new.id)
+        self._candidates[new.id] = new._replace(words=new.words | known.words) if known else new
 
-    def matches(self, id: int, version: int) -> bool:
+    def _list_if_few(self) -> Iterator[None]:
+        self._batch, words_of = BATCH_MIN, dict[int, int]()
+        with closing(self._entry_words.postings(self._texts, IS_FILE_TEXT)) as postings:
+            for words, entries in postings:
+                if len(words_of) + len(entries) > FEW_MAX:
+                    return
+                words_of |= {entry: words_of.get(entry, 0) | words for entry in entries}
+                yield
+        for candidate in self._by_message(filter(None, map(self._texts.at, words_of)), words_of):
+            self._add(candidate)
+        self._unlisted = range(0)
+
+    def _list_batch(self) -> Iterator[None]:
+        files, unlisted = self._texts.of_first_messages(self._unlisted, self._batch, reverse=self._sign < 0)
+        readable = [file for file in files if self._sees(file.key)]
+        of_files = yield from self._entry_words.of({file.entry for file in readable}, IS_FILE_TEXT)
+        by_version = {self._changes.version_of(each.id): each for each in self._by_message(readable, of_files)}
+        all_words = self._entry_words.all_words
+        lacking = {version for version, each in by_version.items() if each.words != all_words}
+        of_messages = yield from self._entry_words.of(lacking, _HAS_FILE)
+        for version, each in by_version.items():
+            # An edit that was made during the search is not looked up.
+            if each.words | of_messages.get(version, 0) == all_words or version > self._last_index:
+                self._add(each)
+        if readable:  # The search's cursor can then move, although the batch has no match.
+            self._add(Candidate(readable[-1].id, readable[-1].key, 0))
+        self._unlisted, self._batch = unlisted, min(2 * self._batch, BATCH_MAX)
+
+    def _by_message(self, files: Iterable[FileText], words_of: dict[int, int]) -> list[Candidate]:
+        """Return the readable, unlisted messages whose files have a word. `words_of`: by the entry of a file's text."""
+        found: dict[int, Candidate] = {}
+        for key, id, _, entry in files:
+            if (words := words_of.get(entry)) and id in self._unlisted and self._sees(key):
+                found[id] = Candidate(id, key, words | found[id].words if id in found else words)
+        return list(found.values())
+
+    def matches(self, candidate: Candidate, version: int) -> bool:
         """Whether a candidate and its files together satisfy the query. `version`: its post, or its last edit."""
+        id, _, words = candidate
         for entry in self._entries(version):
             # The message itself must have all that its files lack. That is quicker to check than the files.
-            if not self._matcher_of_rest(self._words_in_files[id]).matches(pack(entry.kind, entry.key, entry.value)):
+            if not self._matcher_of_rest(words).matches(pack(entry.kind, entry.key, entry.value)):
                 return False
-            texts = (each for text in self._state.files.texts.of_message(id) for each in self._entries(text.entry))
+            texts = (each for text in self._texts.of_message(id) for each in self._entries(text.entry))
             # The matcher reads JSON objects that follow each other as if they were one.
             value = b"{%b}" % entry.value if entry.kind == KIND_POST else entry.value
             return self._matcher.matches(pack(KIND_EDIT, entry.key, value + b"".join(each.value for each in texts)))

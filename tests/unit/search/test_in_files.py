@@ -2,24 +2,28 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from hashlib import sha256
+from random import Random
 from typing import Any
 
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.chat.commands import remove_room, set_retention
+from raftchat.chat.commands import edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import pin
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.texts import NoteFileText
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.config import FEATURE_LEVEL
+from raftchat.search import in_files as listing
 from raftchat.search.file_passages import PASSAGE_CHARACTERS, in_files
 from raftchat.search.find import Search
 from raftchat.search.in_files import InFiles
 from raftchat.search.listed import search_class
+from raftchat.search.oldest_first import OldestFirst
 from raftchat.search.query import parse
 from tests.support.storage.search_history import History
 
@@ -229,3 +233,67 @@ def test_search_among_pinned_messages_looks_into_their_files(history: History, f
         history.commit(pin(b"hall", id, 0))
     found = find("is:pinned wifi", oldest_first=oldest_first, limit=2)
     assert found == (ids[:2] if oldest_first else ids[2:0:-1])
+
+
+@pytest.mark.parametrize("kind", [Search, OldestFirst])
+@pytest.mark.parametrize("few_max", [0, 1000])
+def test_pages_equal_a_plain_model_whether_files_are_listed_at_once_or_in_batches(history, monkeypatch, kind, few_max):
+    for name, value in {"FEW_MAX": few_max, "BATCH_MIN": 1, "BATCH_MAX": 4}.items():
+        monkeypatch.setattr(listing, name, value)
+    random, words, late = Random(1), {}, []
+
+    def text() -> str:
+        return " ".join(random.choices(["red", "blue", "pink", "x", "y", "z"], k=2))
+
+    for number in range(80):
+        room, message = random.choice(["hall", "hall", "hidden"]), text()
+        texts = [f"{text()} {each}" for each in range(random.randrange(4))]
+        id = attach(history, message, *texts, room=room)
+        late += [(id, each, room) for each in texts]
+        while late and random.random() < 0.6:
+            read(history, *late.pop())
+        if random.random() < 0.2:
+            files = [attachment(digest_of(each), "report.pdf", 10) for each in texts]
+            history.commit(
+                edit_message(room.encode(), id, 1, "zoe", message := text(), history.config, {"Files": files})
+            )
+        if room == "hall":
+            words[id] = set(" ".join([message, *texts]).split())
+        if number == 60:
+            history.seal()
+    for each in reversed(late):
+        read(history, *each)
+
+    for query in ("red", "red blue", "red blue pink", "red -blue", "in:hall -pink"):
+        parts = [part for part in query.split() if ":" not in part]
+        wanted = [id for id, has in words.items() if all((part.lstrip("-") in has) != ("-" in part) for part in parts)]
+        found = [id for page in interrupted_pages(history, kind, query) for id in page]
+        assert found == (wanted if kind is OldestFirst else wanted[::-1]) != [], query
+
+
+def interrupted_pages(history: History, kind: type[Search], text: str) -> Iterator[list[int]]:
+    """Yield the IDs of all pages, each of which ends as early as its search allows."""
+    cursor: int | None = 0 if kind is OldestFirst else 2**62
+    while cursor is not None:
+        query = parse(text, history.state)
+        query.first_id, before = (cursor + 1, 2**62) if kind is OldestFirst else (1, cursor)
+        search = kind(history.reader, history.state, query, b"hidden".__ne__, before=before, limit=3, in_files=True)
+        any(search.has_advanced for _ in search.steps())
+        yield (ids := [each.id for each in search.found()])
+        cursor = ids[-1] if len(ids) == 3 else search.cursor
+
+
+def test_page_of_a_common_word_lists_only_the_newest_files(history: History, monkeypatch) -> None:
+    for name in ("FEW_MAX", "BATCH_MIN"):
+        monkeypatch.setattr(listing, name, 8)
+    ids = [share(history, "", "acme") for _ in range(100)]
+    history.seal()
+    asked, query = [], parse("acme", history.state)
+
+    def sees(key: bytes) -> bool:
+        asked.append(key)
+        return True
+
+    search = Search(history.reader, history.state, query, sees, before=2**62, limit=3, in_files=True)
+    list(search.steps())
+    assert ([each.id for each in search.found()], len(asked) < 30) == (ids[:-4:-1], True)

@@ -6,6 +6,7 @@ The rows hold no text. A row goes with its message's reference to the file, and 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import islice
 from typing import Any, NamedTuple
 
 from raftchat.chat.keyspaces import Space
@@ -61,6 +62,15 @@ class TextRows:
         rows = self._of_file.scan(message_id)
         return [FileText(key, message_id, raw.hex(), entry) for raw, key, entry in rows if entry >= _FIRST_ENTRY]
 
+    def of_first_messages(self, ids: range, count: int, *, reverse: bool) -> tuple[list[FileText], range]:
+        """Return those of about the first `count` files of these messages that have a text, and the remaining IDs."""
+        rows = list(islice(self._of_file.scan(start=(ids.start,), stop=(ids.stop,), reverse=reverse), count))
+        files = [FileText(key, id, raw.hex(), entry) for id, raw, key, entry in rows if entry >= _FIRST_ENTRY]
+        if len(rows) < count:
+            return files, range(0)
+        last_id = rows[-1][0]  # Its message may have further files.
+        return files + self.of_message(last_id), range(ids.start, last_id) if reverse else range(last_id + 1, ids.stop)
+
     def with_entry(self, entry: int) -> Iterator[FileText]:
         """Yield the files that have this `entry`, such as `WAITING`, the newest message first."""
         return (FileText(key, id, raw.hex(), entry) for id, raw, key in self._by_entry.scan(entry, reverse=True))
@@ -70,11 +80,7 @@ class TextRows:
 
     def entries_between(self, first_index: int, last_index: int) -> list[int]:
         """Return the entries of a range that hold the text of a file, ascending."""
-        return list(self.messages_between(first_index, last_index))
-
-    def messages_between(self, first_index: int, last_index: int) -> dict[int, tuple[int, bytes]]:
-        """Return the ID and room key of the message for each of `entries_between`."""
-        return {entry: (id, key) for entry, id, _, key in self._between(first_index, last_index)}
+        return [row[0] for row in self._between(first_index, last_index)]
 
     def any_between(self, first_index: int, last_index: int) -> bool:
         return any(self._between(first_index, last_index))
