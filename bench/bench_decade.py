@@ -183,6 +183,10 @@ def test_a_page_costs_at_most_half_more_than_a_young_clusters(
     assert again <= 1.5 * young_s
 
 
+def last_words(sample: team.Shown, count: int) -> str:
+    return " ".join(sample["Message"].split()[-count:])
+
+
 def most_memory_bytes(history: History) -> dict[str, int]:
     """By process: the most that is seen while people read, search and write, and during the checks after a start."""
     with running(history) as node:
@@ -192,6 +196,7 @@ def most_memory_bytes(history: History) -> dict[str, int]:
             read_pages(node, page_requests(node, Random(person), newest=False)[:20])
             for path in ("/me/rooms", "/me/inbox", "/search?q=has:file"):
                 node.send(person, "GET", path)
+            node.get(person, "/search", q=last_words(samples(history)[person], 8), order="relevance")
             seen.append(node.own_memory_bytes())
         node.wait_idle(lambda: seen.append(node.own_memory_bytes()))
     return {name: max(each[name] for each in seen) for name in node.pids}
@@ -205,10 +210,11 @@ def test_own_memory_does_not_grow_with_the_history(old: History, built: Callable
 
 def test_costs_of_reading(node: Running, tell: Tell) -> None:
     people = range(100, 100 + ROUNDS)
-    words = " ".join(samples(node.history)[0]["Message"].split()[-2:])
+    words = last_words(samples(node.history)[0], 2)
     for what, path, params in (
         ("the inbox", "/me/inbox", {}),
         ("a search for two words", "/search", {"q": words}),
+        ("the same by relevance", "/search", {"q": words, "order": "relevance"}),
         ("a search without results", "/search", {"q": "nothinglikethis"}),
     ):
         costs = [[node.cost_s(partial(node.get, each, path, **params)) for each in people] for _ in range(2)]
