@@ -23,6 +23,7 @@ from raftchat.chat.commands import KIND_EDIT, Command
 from raftchat.chat.conversation.commands import KIND_REACTION
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.commands import note_upload
+from raftchat.chat.files.texts import NoteFileText
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
@@ -193,12 +194,13 @@ class Team:
     def _share_files(self) -> None:
         files = []
         for number in range(FILES):
-            content, person = b"Notes %d of shift %d\n" % (number, self._shifts), self._person()
-            self._store_file(digest := hashlib.sha256(content).hexdigest(), content)
-            files.append((person, file := attachment(digest, "notes.txt", len(content), "text/plain")))
+            text, person = f"Notes {number} of shift {self._shifts}: {self._text()}", self._person()
+            self._store_file(digest := hashlib.sha256(content := text.encode()).hexdigest(), content)
+            files.append((person, file := attachment(digest, "notes.txt", len(content), "text/plain"), text))
             self._add_as(person, note_upload(file, DAY_MS))
-        for key, (person, file) in zip(self._keys(FILES), files, strict=True):
-            self._shown[self._post(key, person, self._text(), {"Files": [file]})]["Files"] = [file["Hash"]]
+        for key, (person, file, text) in zip(self._keys(FILES), files, strict=True):
+            self._shown[id := self._post(key, person, self._text(), {"Files": [file]})]["Files"] = [file["Hash"]]
+            self._add(*NoteFileText(id, file["Hash"], name=file["Name"], text=text).command(key))
 
     def _reply(self, roots: list[tuple[bytes, int, int]]) -> None:
         """In each thread the author and two others talk. In every other one, the room does not show their replies."""
