@@ -11,6 +11,7 @@ import orjson
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.rooms.visibility import is_in_room
+from raftchat.ipc import heap
 from raftchat.search import query as language
 from raftchat.search.conversations import Conversation
 from raftchat.search.file_passages import in_files
@@ -87,7 +88,10 @@ async def ranked_page(
         with contextlib.closing(page.steps(most)) as steps:
             while not await services.searches.run(client, partial(_take_turn, services, steps)):
                 pass
-        return page.result()
+        result = page.result()
+    del page, steps
+    heap.trim()  # A long history's candidates take megabytes, which the C library would keep.
+    return result
 
 
 async def _take_turn(services: Services, steps: Iterator[None], slices: TimeSlices) -> bool:
