@@ -5,6 +5,7 @@
    conversations of all history in which the most words come together (`combinations.py`).
 3. Weigh each word by the number of conversations that have it, and score the conversations by what was collected.
 4. Read the best of them whole, a tier at a time, and order each tier again.
+5. If a page reaches the end of these, and a word has used up its quota, go on with what larger quotas add.
 
 Everything that goes into a score comes from live texts in readable rooms. That is why no weight is taken from the
 index, whose counts include hidden rooms and deleted messages, and why nothing stops at a limit of time.
@@ -36,6 +37,8 @@ from raftchat.search.ranked_words import PLAIN_WORDS_MAX, RankedWords
 
 QUOTA = 1_000
 """About how many short messages the quotas of a query's words add up to. A long message counts as several."""
+WIDTHS = 1, 4, 16
+"""The factors of the quotas in each round of collecting. The last one bounds the memory and the number of results."""
 FILE_QUOTA = 30_000
 """The quota for the texts of files, which is about 6 MB, or 300 short files."""
 SAMPLE = 500
@@ -119,6 +122,8 @@ class Ranking:
         self._messages = 0
         """The number of live messages below `before` in the readable rooms."""
         self._index_of = index_of
+        self._passages: dict[int, Passage] = {}
+        """What all rounds have collected, by entry."""
         self._collected = Conversations([])
         self._quoted: dict[int, list[Passage]] = {}
         """By a conversation's first message: the passages with a quoted word that were found only by reading it all."""
@@ -144,12 +149,19 @@ class Ranking:
         scale = self._messages / max(1, len(sample.passages))
         counts = sampled.frequencies()[: len(self.words.words)]
         estimates = [scale * count for count in counts]
-        yield from self._collect(source, estimates, _combined(self.words, counts, len(sampled)))
-        self.newest_id = max(sampled.newest_id, self._collected.newest_id)
-        own_rooms = frozenset(filter(self._is_own, self._collected.keys))
-        self._scorer = Scorer(self._weights(scale * len(sampled), estimates), sampled.newest_ms, own_rooms)
-        yield
-        yield from self._order(start, limit)
+        combined, earlier = _combined(self.words, counts, len(sampled)), set[int]()
+        for width in WIDTHS:
+            yield from self._collect(source, estimates, combined, width)
+            self.newest_id = max(sampled.newest_id, self._collected.newest_id)
+            own_rooms = frozenset(filter(self._is_own, self._collected.keys))
+            self._scorer = Scorer(self._weights(scale * len(sampled), estimates), sampled.newest_ms, own_rooms)
+            yield
+            ordered = self._collected.ordered(self._scorer, self.words.required & self._complete_words)
+            added = [root for root in ordered if root not in earlier]
+            yield from self._order(added, len(earlier), start, limit)
+            if self.next_place is not None or self._complete_words.bit_count() == len(self.words.words):
+                return
+            earlier.update(added)
 
     def conversation(self, root: int) -> Conversation | None:
         """Read a found conversation again by its first message. Return None if it no longer satisfies the query."""
@@ -213,18 +225,19 @@ class Ranking:
             first_id = ids[-1] + 1
             yield
 
-    def _collect(self, source: Source, estimates: list[float], combined: dict[int, int]) -> Iterator[None]:
+    def _collect(self, source: Source, estimates: list[float], combined: dict[int, int], width: int) -> Iterator[None]:
         query, words, quota = self._query, self.words, round(QUOTA * self._length**2)
         is_common = [count > quota / 2 for count in estimates]
-        messages = MessageSearch(source, query, words, _quotas(is_common, quota, [words.required]), combined)
+        messages = MessageSearch(source, query, words, _quotas(is_common, width * quota, [words.required]), combined)
         yield from messages.steps()
         # Files are too long to be read for combinations. Those that a strict search finds get a quota instead.
-        files = FileSearch(source, query, words, _quotas(is_common, FILE_QUOTA, [words.required, words.whole]))
+        files = FileSearch(source, query, words, _quotas(is_common, width * FILE_QUOTA, [words.required, words.whole]))
         yield from files.steps()
         passages = messages.passages + files.passages
         if self._with_notes:
             yield from self._add_notes(messages, passages)
-        self._collected = Conversations(passages)
+        self._passages |= {passage.entry: passage for passage in passages}
+        self._collected = Conversations(list(self._passages.values()))
         self._complete_words = messages.complete_words & files.complete_words
         self._conversations = ConversationReader(self._reader, self._state, self._replies, messages)
         yield
@@ -248,15 +261,15 @@ class Ranking:
             weights.append(_rarity(count, total) * self.words.emphasis[word] if count else 0.0)
         return weights
 
-    def _order(self, start: int, limit: int) -> Generator[None]:
-        candidates = self._collected.ordered(self._scorer, self.words.required & self._complete_words)
-        for first_place in range(start - start % TIER, len(candidates), TIER):
+    def _order(self, candidates: list[int], first_place: int, start: int, limit: int) -> Generator[None]:
+        """Add to the page those candidates whose places, which begin at `first_place`, are from `start` on."""
+        for at in range(max(0, start - first_place) // TIER * TIER, len(candidates), TIER):
             tier = []
-            for root in candidates[first_place : first_place + TIER]:
+            for root in candidates[at : at + TIER]:
                 if conversation := (yield from self._checked(root)):
                     tier.append((self._score(conversation), root))
                 yield
-            places = enumerate(sorted(tier, reverse=True), first_place)
+            places = enumerate(sorted(tier, reverse=True), first_place + at)
             self.found += [(place, root) for place, (_, root) in places if place >= start]
             if len(self.found) > limit:
                 self.next_place = self.found[limit][0]

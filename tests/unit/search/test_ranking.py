@@ -169,7 +169,28 @@ def test_old_messages_are_found_by_a_rare_word_or_by_all_words_after_common_ones
     for word in ["printer", "paper"] * 10:
         history.post(word)
     assert (rank("printer paper")[0], rank('"paper" toner')[0]) == (both, rare)
-    assert passed_over not in rank("printer paper")
+    assert passed_over in rank("printer paper")[10:]
+
+
+@pytest.mark.parametrize("limit", [1, 7, 100])
+def test_pages_go_on_beyond_a_words_quota_and_have_each_conversation_once(history, monkeypatch, limit):
+    for name, value in {"QUOTA": 16, "TIER": 5}.items():
+        monkeypatch.setattr(ranking, name, value)
+    ids = [history.post("toner" + " x" * (number % 5)) for number in range(60)]
+    found, place = [], 0
+    while place is not None:
+        page = history.ranking("toner")
+        list(page.steps(place, limit))
+        found, place = found + [root for _, root in page.found], page.next_place
+    assert sorted(found) == ids
+
+
+def test_older_conversation_is_found_if_an_excluded_word_rules_out_the_newest(history, rank, monkeypatch):
+    monkeypatch.setattr(ranking, "QUOTA", 16)
+    old = history.post("toner")
+    for _ in range(20):
+        thread(history, "toner", "paper")
+    assert rank("toner -paper") == [old]
 
 
 @pytest.mark.parametrize(

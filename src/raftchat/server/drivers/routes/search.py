@@ -93,7 +93,8 @@ def _paging(config: Config, orders: Sequence[str] = _ORDERS) -> list[Json]:
         "\n\nWith `order=relevance`, a row is a conversation: a thread, or a message without replies. The best come"
         " first, and a page never ends early. Plain words may be many, and may be missing: see `Lacks`. Some message of"
         " the conversation has each quoted word, and none an excluded one. Only messages that satisfy the filters"
-        " count. A query with nothing but filters gives its newest messages."
+        " count. A query with nothing but filters gives its newest messages. The pages of a common word end after"
+        " its newest few thousand messages, or fewer long ones; only the other orders list every match."
     ),
     parameters=lambda config: [
         _WORDS | {"required": True},
