@@ -8,6 +8,8 @@
   const ENGLISH = /[aceinouy]/i;
   // Addresses, file names, commands with their flags, filters, and the names of emoji.
   const SYNTAX = /raft-chat( [a-z-]+)*|has::\w+:|[!-~]*(\w[_:]\w|[./][\w{]|--\w)[!-~]*|:[\w-]+:|@\w+|\{id\}|\b(after|on):/g;
+  // The inbox shortens any message to a line on purpose, also a translated notice of the chat's own.
+  const EXCERPT = "#inbox .lead bdi";
   const NOT_TRANSLATED = 'code, kbd, pre, script, style, noscript, .avatar, [data-secret], [name="zone"] [value*="/"], body [lang]';
   const ATTRIBUTES = ["title", "aria-label", "aria-description", "placeholder", "alt", "label"];
   const SCROLLS_SIDEWAYS = "pre, input, textarea, .table, .reader-stage";
@@ -134,7 +136,7 @@
 
   globalThis.cutTexts = () =>
     [...shownElements()].filter((element) => element.checkVisibility({ visibilityProperty: true }) && !element.matches("#skip")).flatMap((element) => {
-      const texts = ownTexts(element).filter((node) => OWN_LETTER.test(node.data) && (sticksOut(node) || breaksWord(node))).map((node) => node.data.trim());
+      const texts = ownTexts(element).filter((node) => OWN_LETTER.test(node.data) && !element.matches(EXCERPT) && (sticksOut(node) || breaksWord(node))).map((node) => node.data.trim());
       const found = [...texts, cutInField(element)].filter(Boolean).map((text) => `cut off in ${placeOf(element)}: ${text}`);
       const isFrame = element.matches("body") || (getComputedStyle(element).overflowY === "auto" && !element.matches(SCROLLS_SIDEWAYS));
       return isFrame && element.scrollWidth > element.clientWidth + 1 ? [...found, `too wide: ${placeOf(element)}`] : found;
