@@ -27,7 +27,7 @@ from raftchat.chat.state import ChatState
 from raftchat.search._match import Matcher, Records
 from raftchat.search._runs import Damaged
 from raftchat.search.filters import passes
-from raftchat.search.in_files import IS_NO_FILE_TEXT, InFiles
+from raftchat.search.in_files import IS_NO_FILE_TEXT, Candidate, InFiles
 from raftchat.search.index_file import IndexFile, Reader, Run, after, discard_index, open_index, runs_of
 from raftchat.search.query import IS_EDIT, Query
 
@@ -188,6 +188,8 @@ class Search:
         if change.deleted or change.entry <= self._last_index:
             return False
         # It was edited during this search.
+        if self._files.looks_into(found.id):
+            return self._files.matches(Candidate(found.id, found.key, self._files.all_words), change.entry)
         edits = self._reader.entries(change.entry, change.entry)
         return any(self._matcher.matches(pack(edit.kind, edit.key, edit.value)) for edit in edits)
 

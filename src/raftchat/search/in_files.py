@@ -66,6 +66,7 @@ class InFiles:
         self._words = wanted_words(clauses)
         self._others = [clause for clause in clauses if clause not in self._words]
         self._entry_words = EntryWords(reader, self._last_index, index_of, self._words)
+        self.all_words = self._entry_words.all_words
         self._matcher = Matcher(clauses, 0, 0)
         self._matchers_of_rest: dict[int, Matcher] = {}
         self._unlisted = self._ids if self._words else range(0)
@@ -88,12 +89,16 @@ class InFiles:
         yield from self._list_batch() if self._batch else self._list_if_few()
         return None
 
+    def looks_into(self, id: int) -> bool:
+        """Whether a message has files with a text that this search takes into account."""
+        return id in self._ids and bool(self._texts.of_message(id))
+
     def takes_over(self, id: int, key: bytes) -> bool:
         """Make a matching message a candidate if its files may have an excluded word. Return whether it is one."""
-        may_exclude = id in self._ids and any(each.is_text for each in self._others) and self._texts.of_message(id)
+        may_exclude = any(each.is_text for each in self._others) and self.looks_into(id)
         if may_exclude:
             self._add(Candidate(id, key, 0))
-        return bool(may_exclude)
+        return may_exclude
 
     def _add(self, new: Candidate) -> None:
         if (known := self._candidates.get(new.id)) is None:
@@ -117,12 +122,11 @@ class InFiles:
         readable = [file for file in files if self._sees(file.key)]
         of_files = yield from self._entry_words.of({file.entry for file in readable}, IS_FILE_TEXT)
         by_version = {self._changes.version_of(each.id): each for each in self._by_message(readable, of_files)}
-        all_words = self._entry_words.all_words
-        lacking = {version for version, each in by_version.items() if each.words != all_words}
+        lacking = {version for version, each in by_version.items() if each.words != self.all_words}
         of_messages = yield from self._entry_words.of(lacking, _HAS_FILE)
         for version, each in by_version.items():
             # An edit that was made during the search is not looked up.
-            if each.words | of_messages.get(version, 0) == all_words or version > self._last_index:
+            if each.words | of_messages.get(version, 0) == self.all_words or version > self._last_index:
                 self._add(each)
         if readable:  # The search's cursor can then move, although the batch has no match.
             self._add(Candidate(readable[-1].id, readable[-1].key, 0))

@@ -297,3 +297,22 @@ def test_page_of_a_common_word_lists_only_the_newest_files(history: History, mon
     search = Search(history.reader, history.state, query, sees, before=2**62, limit=3, in_files=True)
     list(search.steps())
     assert ([each.id for each in search.found()], len(asked) < 30) == (ids[:-4:-1], True)
+
+
+@pytest.mark.parametrize("kind", [Search, OldestFirst])
+@pytest.mark.parametrize(
+    ("query", "edited", "is_found"),
+    [("acme", "final", True), ("acme draft", "last draft", True), ("acme draft", "final", False)],
+)
+def test_message_that_is_edited_during_a_search_is_judged_with_its_files(history, kind, query, edited, is_found):
+    id = share(history, "draft", "Acme")
+    search = kind(history.reader, history.state, parse(query, history.state), bool, before=99, limit=9, in_files=True)
+    list(search.steps())
+    (found,) = search.found()
+    history.edit(id, edited)
+    assert search.is_current(found) == is_found
+
+
+def test_negated_filter_ignores_the_links_and_mentions_in_a_file(history: History, find) -> None:
+    id = share(history, "the contract", "Acme https://example.org @yan")
+    assert find("acme -has:link") == find("acme -mentions:yan") == find("contract -has:link -draft") == [id]
