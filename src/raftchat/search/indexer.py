@@ -141,7 +141,9 @@ class Indexer:
     def write_provisional_run(self, extent: Extent) -> None:
         """Index the newest entries if enough of them wait, although they fill no run. Raises OSError."""
         active = extent.segments[-1]
-        if extent.active_used_bytes - self._of(active).offset >= _PROVISIONAL_SHARE * self._step_bytes:
+        indexed = self._of(active)
+        is_due = extent.active_used_bytes - indexed.offset >= _PROVISIONAL_SHARE * self._step_bytes
+        if is_due and indexed.next_index <= extent.commit_index:
             self._try_extend(active, extent.commit_index, is_provisional=True)
 
     def _write_run(self, extent: Extent) -> bool:
@@ -177,9 +179,11 @@ class Indexer:
         if run:
             self._write(segment, position, run)
             self._provisional.pop(segment.path, None)
-            if is_provisional:
-                self._provisional[segment.path] = position
             self._note_runs(segment)
+            # A run that has ended early is full of words, so a replacement would end at the same record.
+            if is_provisional and self._of(segment).next_index > segment.last_index:
+                self._provisional[segment.path] = position
+                self._note_runs(segment)
         elif is_sealed:
             self._indexed[segment.path] = self._indexed[segment.path]._replace(next_index=segment.last_index + 1)
         return bool(run)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import mmap
+import os
 from pathlib import Path
 from random import Random
 
@@ -54,6 +55,26 @@ def test_provisional_runs_index_the_newest_messages_and_leave_the_same_index(his
             assert (quiet.indexer.lag_entries(quiet.extent()), quiet.find("needle")) == (0, ids[:number][::-1])
     busy.index()
     assert runs(quiet)[:-1] == runs(busy)
+
+
+def test_provisional_run_is_not_written_again_while_only_uncommitted_entries_wait(history: History) -> None:
+    history.post("needle" + " hay" * 100)
+    history.log.append(_log.pack(_log.KIND_POST, b"hall", encode_post("zoe", "hay " * 100)), 1, 1)
+    history.indexer.write_provisional_run(history.extent())
+    (path,) = history.files()
+    with path.open("rb") as first:
+        history.indexer.write_provisional_run(history.extent())
+        assert os.path.samestat(os.fstat(first.fileno()), path.stat())
+
+
+@pytest.mark.slow
+def test_provisional_runs_go_on_after_one_that_too_many_words_have_ended_early(tmp_path: Path) -> None:
+    history = History(tmp_path, 1 << 22, 1 << 22)
+    for first in range(0, 200_000, 4000):
+        history.post(" ".join(map(str, range(first, first + 4000))))
+    for _ in range(3):
+        history.indexer.write_provisional_run(history.extent())
+    assert history.indexer.lag_entries(history.extent()) == 0
 
 
 def test_search_keeps_the_provisional_run_that_is_replaced_while_it_reads(history: History) -> None:
