@@ -114,7 +114,9 @@ class Ranking:
         `is_own` tells by a room's key whether the searcher is a member of it.
         """
         self._reader, self._state, self._query = reader, state, query
-        self._keys, self._is_own, self._before = list(keys), is_own, before
+        self._keys, self._is_own = list(keys), is_own
+        # All rounds must see the same posts, or the next page would count its places differently.
+        self._before = min(before, state.applied_index + 1)
         self._replies, self._with_notes = replies, with_notes
         self.words = RankedWords.of(query)
         self._length = max(1, min(len(self.words.words), PLAIN_WORDS_MAX) / _LONG_WORDS)

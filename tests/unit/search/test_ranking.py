@@ -185,6 +185,18 @@ def test_pages_go_on_beyond_a_words_quota_and_have_each_conversation_once(histor
     assert sorted(found) == ids
 
 
+def test_posts_between_the_rounds_of_the_first_page_do_not_shift_the_next_page(history, monkeypatch):
+    monkeypatch.setattr(ranking, "QUOTA", 16)
+    ids = [history.post("toner") for _ in range(24)]
+    first = history.ranking("toner")
+    for _ in first.steps(0, 12):
+        if first.found:
+            history.post("toner" + " x" * 25)
+    second = history.ranking("toner", before=first.newest_id + 1)
+    list(second.steps(first.next_place, 1000))
+    assert sorted(root for _, root in first.found + second.found if root in ids) == ids
+
+
 def test_older_conversation_is_found_if_an_excluded_word_rules_out_the_newest(history, rank, monkeypatch):
     monkeypatch.setattr(ranking, "QUOTA", 16)
     old = history.post("toner")
