@@ -19,7 +19,7 @@ _MEMORY_MIN_BYTES = 64 * 2**20
 """With less free memory, a sound file could fail, so the child refuses to start and the file is read later."""
 _HEAD_BYTES = 1024
 _PDF = re.compile(rb"\A\s*%PDF-|%PDF-\d\.\d\s+(%|\d+ \d+ obj)")
-"""Viewers allow other bytes before a PDF's signature. A text that only mentions it does not go on like a PDF."""
+"""Matches a PDF's signature. Other bytes may precede it, but then PDF syntax must follow, as a text may quote it."""
 
 
 def _reader_of(file: BinaryIO) -> Callable[[BinaryIO], Iterable[str]]:

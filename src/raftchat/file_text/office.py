@@ -1,4 +1,4 @@
-"""The text of Word, Excel, PowerPoint and OpenDocument files, which all are XML in a ZIP file.
+"""Reads the text of Word, Excel, PowerPoint and OpenDocument files, which all are XML in a ZIP file.
 
 The XML is streamed. The libraries for these formats build a whole document in memory, which takes up to a hundred times
 the file's size.
@@ -27,7 +27,7 @@ _MEMBERS = [
         r"content\.xml",
     )
 ]
-"""The members that hold text, the most important first."""
+"""The names of the ZIP members that hold text, the most important first."""
 _STEP_BYTES = 64 * 1024
 
 # The names of XML elements, without their prefixes.
@@ -35,7 +35,7 @@ _WITH_TEXT = frozenset(("t", "v", "text"))
 _PARAGRAPHS = frozenset(("p", "h", "si", "row", "comment", "cm"))
 _SPACES = frozenset(("tab", "br", "cr", "s", "line-break", "c", "note-citation"))
 _HIDDEN = frozenset(("rPh", "Fallback", "moveFrom", "tracked-changes", "binary-data"))
-"""These hold readings of Japanese words, second copies for older programs, deleted text, and pictures."""
+"""The skipped elements: readings of Japanese words, second copies for older programs, deleted text, and pictures."""
 
 
 def pieces(file: BinaryIO) -> Iterator[str]:

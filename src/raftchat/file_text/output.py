@@ -1,6 +1,7 @@
 """Caps a file's text, and writes and parses the child's output.
 
-That output is `BEGUN`, the beginning of the text, after a form feed the further words, one on a line, and `_END`.
+That output is `BEGUN`, the beginning of the text, a form feed, the new words of the rest, one on a line, and `_END`.
+A child that cannot start writes its error instead.
 A long document uses few new words, so listing those keeps all of it findable at a fraction of its size.
 """
 
@@ -12,7 +13,7 @@ from itertools import chain
 from typing import NamedTuple
 
 BEGUN = b"+"
-"""Says that the child has started, so a later failure is the file's fault. Otherwise the child writes its error."""
+"""The first byte of the output. It says that the child has started, so a later failure is the file's fault."""
 _WORDS_FOLLOW = b"\f"
 _END = b"\0"
 """Says that the whole file was read."""

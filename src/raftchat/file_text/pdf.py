@@ -1,8 +1,8 @@
-"""The text of a PDF, by PDFium. A scan has none, and one that needs a password cannot be read."""
+"""Reads the text of a PDF with PDFium. A scan has none, and one that needs a password cannot be read."""
 
 from __future__ import annotations
 
-import encodings.utf_16_le  # noqa: F401 - PDFium writes its text so, and nothing can be imported later.
+import encodings.utf_16_le  # noqa: F401 - PDFium returns UTF-16, and nothing can be imported later.
 from collections.abc import Iterator
 from contextlib import closing, suppress
 from typing import BinaryIO

@@ -19,27 +19,27 @@ class Records:
         """Return the log indexes of a run's `candidates`, which has a bit for each record. No checksum is verified."""
 
     def skip_damaged(self, offset: int, index: int, size_bytes: int) -> tuple[int, int]:
-        """Like `skip`, but it checks every record, and passes over damaged ones."""
+        """Return the offset and lowest index of the record after `size_bytes` or more, passing over damaged records."""
 
     def skip(self, offset: int, index: int, size_bytes: int) -> tuple[int, int]:
-        """The offset and lowest index of the record after `size_bytes` or more. Stops at the segment's `last_index`."""
+        """Return the offset and lowest index of the record after `size_bytes` or more, or after the segment's last."""
 
 class Matcher:
-    """A hit is (index, key, whether it is an edit). Hits come newest first."""
+    """Finds the records that satisfy clauses. A hit is (index, key, whether it is an edit). Hits come newest first."""
 
     def __init__(self, clauses: Sequence[Clause], first_id: int, last_id: int) -> None:
         """Posts outside the range of IDs are no hits. Edits may lie anywhere."""
 
     def matches(self, record: bytes) -> bool:
-        """Whether a post or an edit, stamped or not, satisfies the clauses."""
+        """Whether a record satisfies the clauses. It needs no index, time or checksum."""
 
     def scan(self, records: Records, offset: int, end: int) -> list[tuple[int, bytes, bool]]:
-        """The hits between two offsets. Damaged records are left out."""
+        """Return the hits between two offsets. Damaged records are left out."""
 
     def among(
         self, records: Records, steps: bytes, candidates: bytes, below: int, size_bytes: int
     ) -> tuple[list[tuple[int, bytes, bool]], int]:
         """Compare about `size_bytes` of a run's candidates (a bit for each record), backwards from number `below`.
 
-        Returns the hits, and the `below` to continue with; 0: done.
+        Return the hits, and the `below` to continue with, which is 0 at the end.
         """

@@ -60,11 +60,11 @@ class WordCounter(Matcher):
         combined: int,
         wants_file: Callable[[int], object] | None,
     ) -> None:
-        """Look at the posts with these IDs and at all edits, in the rooms with these keys from their floors on.
+        """Choose which records can be hits: the posts with these `ids`, and all edits, in the rooms of `floors`.
 
-        A text with one of the `combined` words is a hit even without a quota. With `wants_file`, look instead at the
-        texts of files whose entries it accepts.
+        `floors` has the first ID of each room. A text with one of the `combined` words is a hit even without a quota.
+        With `wants_file`, look instead at the texts of files whose entries it accepts.
         """
 
     def read(self, record: bytes, entry: int, id: int, time_ms: int) -> Passage:
-        """Return the passage of a record, whatever words it has. Its index and time are given, and need no stamp."""
+        """Return the passage of a record, whatever words it has. The arguments give its index, ID and time."""

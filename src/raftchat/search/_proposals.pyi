@@ -14,7 +14,7 @@ def any_of(sets: Iterable[bytearray], allowed: bytes) -> bytes:
 
 @final
 class ListedIds:
-    """A set of message IDs that has a fixed size, and so may seem to have further IDs."""
+    """A set of message IDs in a fixed amount of memory. It may have false positives."""
 
     def add(self, messages: Iterable[tuple[int, bytes]]) -> int:
         """Add the IDs of these pairs of an ID and a room's key. Return the number of pairs."""
@@ -36,7 +36,7 @@ class Proposals:
     """The number of hits that `gather` has not taken yet."""
 
     def __init__(self, weights: dict[int, int], required: int) -> None:
-        """`weights`: by a word's place in the query. `required`: the words that a conversation must have."""
+        """`weights` maps a word's place in the query to its weight. A conversation must have the `required` words."""
 
     def weight_of(self, words: int) -> int: ...
     def is_combination(self, words: int) -> bool:

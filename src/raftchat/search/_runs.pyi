@@ -7,12 +7,12 @@ from raftchat._log import Mapped
 from raftchat.search.variants import Variants
 
 STEP_RECORDS: Final[int]
-"""The table of steps has the offset of one in so many records."""
+"""The table of steps has the offset of every record whose number is a multiple of this."""
 EXACT_TERM_MAX_BYTES: Final[int]
-"""Longer terms may share their postings with others."""
+"""The longest term that is stored whole. Longer ones may share their postings with others."""
 
 class Damaged(Exception):
-    """A term index cannot be believed."""
+    """A term index is corrupt, or cannot be read."""
 
 class Tables(NamedTuple):
     records: int
@@ -23,7 +23,7 @@ class Tables(NamedTuple):
     directory: bytes
     steps: bytes
     blocks: bytes
-    """Their filters and the table of roots follow them."""
+    """The blocks of terms with their postings, followed by the Bloom filters and the table of roots."""
 
 def build_tables(segment: Mapped, offset: int, end: int) -> Tables:
     """Index the records between two offsets, or fewer if they have very many terms.

@@ -1,7 +1,7 @@
-"""Terms of texts and names, as `_terms.pyx` makes them of records: each between two spaces."""
+"""Turns texts and names into the terms that the index has. Each term stands between two spaces."""
 
 def words_of(text: str) -> bytes:
-    """The folded words of a text. One space if it has none."""
+    """Return the folded words of a text, or one space if it has none."""
 
 def joined_words(text: str) -> list[tuple[bytes, int, int]]:
     """Return the words and numbers of a text without the signs inside them, such as ` wifi ` and ` 1250 50 `.
@@ -10,7 +10,7 @@ def joined_words(text: str) -> list[tuple[bytes, int, int]]:
     """
 
 def character_ends(text: str) -> list[int]:
-    """For each character, where the letters up to and including it end in `words_of(text)`."""
+    """Return, for each character of a text, the offset in `words_of(text)` at which it ends."""
 
 def field_term(field: bytes, name: bytes, *, folds: bool = False) -> bytes:
-    """One term that is no word, such as ` :uzoe `."""
+    """Return the term for a field's value, such as ` :uzoe ` for the author Zoe."""

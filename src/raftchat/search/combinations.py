@@ -15,7 +15,7 @@ from raftchat.search._passages import Passage
 from raftchat.search._proposals import Proposals
 
 BATCH_HITS = 30_000
-"""The hits that wait before any is read. The more they are, the fewer are read in vain. Each takes about 100 bytes."""
+"""How many hits are gathered before any is read. With more, fewer are read in vain. Each takes about 100 bytes."""
 _STEP_READS = 16
 
 type _Hits = list[tuple[int, int]]
@@ -31,13 +31,16 @@ class _Combination(NamedTuple):
 
 
 class Combinations:
-    """Add hits to `proposals` from the newest to the oldest, exhaust `settle` in between, then take `passages`."""
+    """Keeps the conversations in which the most words come together.
+
+    Add hits to `proposals` from the newest to the oldest, exhaust `settle` in between, then take `passages`.
+    """
 
     def __init__(self, proposals: Proposals, count: int) -> None:
         """Keeps the best `count` conversations."""
         self.proposals, self._count = proposals, count
         self._best: list[_Combination] = []
-        """A heap, whose first is the lightest."""
+        """A heap of the best conversations so far, with the lightest first."""
         self._reads = 0
         self._unsettled_hits = 0
         """The hits that the last `settle` has left, because their conversations begin earlier."""

@@ -19,7 +19,7 @@ from raftchat.search.passage_search import PassageSearch
 
 SHOWN_MAX = 3
 _REPLIES_READ_MAX = 50
-"""Of a longer thread, only so many replies are scored, beside those that the search has collected."""
+"""How many of a thread's first replies are scored, besides those that the search has collected."""
 _WORDS_READ_MAX = 10_000
 _ANSWER_MIN_WORDS = 4
 """A shorter reply, such as "same here", is rarely an answer."""

@@ -37,7 +37,10 @@ class _Given:
 
 
 class EntryWords:
-    """An entry without an index may have any word. Everything raises the log's read errors."""
+    """Looks up which of the words each entry may have. An entry without an index may have any.
+
+    A set of words has a bit for each. Everything raises the log's read errors.
+    """
 
     def __init__(self, reader: Reader, last_index: int, index_of: IndexOf, words: Sequence[Clause]) -> None:
         self._reader, self._last_index = reader, last_index
@@ -46,7 +49,7 @@ class EntryWords:
         self.all_words = (1 << len(words)) - 1
 
     def of(self, entries: set[int], kind: Clause) -> Generator[None, None, dict[int, int]]:
-        """Map those of the entries that satisfy `kind` and may have any of the words to these words."""
+        """Return the words that each entry may have. Indexed entries with none, or that fail `kind`, are left out."""
         words_of: dict[int, int] = {}
         for words, found in self.postings(_Given(entries), kind):
             for entry in entries.intersection(found):
@@ -55,7 +58,7 @@ class EntryWords:
         return words_of
 
     def postings(self, entries: Entries, kind: Clause) -> Generator[Postings]:
-        """Yield the postings of the runs that cover any of the entries, as far as their records satisfy `kind`."""
+        """Yield words with the entries of this `kind` that may have them. Further entries of the same runs come too."""
         for segment in self._reader.mapped(self._last_index):
             if entries.any_between(segment.base_index, segment.last_index):
                 with self._index_of(segment) as index:

@@ -14,12 +14,15 @@ from raftchat.search.query import Query
 
 
 class EveryMatch(Search):
-    """Exhaust `steps()`, then take `ids()`. Paging through a `Search` would look at all edits again for each page."""
+    """Finds all matches at once, because paging through a `Search` would look at all edits again for each page.
+
+    Exhaust `steps()`, then take `ids()`.
+    """
 
     def __init__(self, reader: Reader, state: ChatState, query: Query) -> None:
         super().__init__(reader, state, query, lambda _: True, before=state.applied_index + 1, limit=1)
         self._posts = array("Q")
-        """Descending."""
+        """The IDs of the matching posts, descending."""
         self._edited = array("Q")
 
     def ids(self) -> Iterator[int]:

@@ -21,7 +21,7 @@ from raftchat.search.query import Clause, marks
 PASSAGE_CHARACTERS = 240
 _BEFORE_CHARACTERS = 60
 _PIECE_CHARACTERS = 4000
-"""Marking is slow, so only one piece of a text is marked."""
+"""A text is divided into pieces of this size. Only the best is searched for the words' places, which is slow."""
 _DECIDING_MAX = 3
 """How many words of a query decide where a passage lies. Each takes a pass over the text."""
 _CUT = "…"

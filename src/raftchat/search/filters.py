@@ -19,11 +19,11 @@ _WITHOUT_SELECTOR = {0xFE0F: None}
 _WITHOUT_TONE = _WITHOUT_SELECTOR | dict.fromkeys(range(0x1F3FB, 0x1F400))
 
 type Messages = Iterator[tuple[int, bytes]]
-"""IDs with the keys of their rooms."""
+"""Yields message IDs, each with the key of its room."""
 
 
 class Scope(NamedTuple):
-    """The rooms, IDs and order for a condition's `lists`, which yield at least the messages that satisfy it."""
+    """Which rooms and IDs a condition's `lists` cover, and in which order. Lists may include messages that fail it."""
 
     state: ChatState
     is_wanted: Callable[[bytes], bool]

@@ -32,7 +32,7 @@ from raftchat.search.index_file import IndexFile, Reader, Run, after, discard_in
 from raftchat.search.query import IS_EDIT, Query
 
 STEP_BYTES = 32 * 1024
-"""Records that are compared in one step."""
+"""How many bytes of records are compared in one step."""
 
 Hits = Sequence[tuple[int, bytes, bool]]
 
@@ -45,7 +45,7 @@ class Found(NamedTuple):
 
 
 def index_at(reader: Reader, state: ChatState, time_ms: int) -> int:
-    """The index that divides the log at a time: entries below it are older, all others are not."""
+    """Return the log index at which a time begins: entries below it are older, and all others are not."""
     last_index, ordered_ms = state.applied_index, state.time_corrections.ordered_ms
 
     def is_reached(index: int) -> bool:
@@ -56,7 +56,7 @@ def index_at(reader: Reader, state: ChatState, time_ms: int) -> int:
 
 
 def first_index_dated(reader: Reader, state: ChatState, time_ms: int) -> int:
-    """The first entry that a search dates at this time or later; without one, an index above all."""
+    """Return the index of the first entry whose date is this time or later. Without one, return an index above all."""
     corrections, now_ms = state.time_corrections, state.applied_time_ms
 
     def is_reached(last_index: int, index: int) -> bool:
@@ -73,7 +73,10 @@ def first_index_dated(reader: Reader, state: ChatState, time_ms: int) -> int:
 
 
 class Search:
-    """Exhaust or close `steps()`, then take `found()`. Everything raises the log's read errors."""
+    """Finds one page of messages, newest first.
+
+    Exhaust or close `steps()`, then take `found()`. Everything raises the log's read errors.
+    """
 
     _is_newest_first = True
 
@@ -116,12 +119,12 @@ class Search:
         self._best: list[Found] = []
         """A heap of the newest messages so far."""
         self._taken: set[int] = set()
-        """The IDs in it."""
+        """The IDs of the messages in `_best`."""
         ids = range(self._first_id, self._before if in_files else 0)
         self._files = InFiles(reader, state, query.clauses, ids, sees, index_of, newest_first=self._is_newest_first)
         self._start = self._before if self._is_newest_first else self._first_id - 1
         self._searched: int | None = self._start
-        """Like `cursor`, but without regard to the candidates of `_files`."""
+        """Posts and edits are compared up to this ID, or all are (None). `cursor` follows once the files are too."""
         self.cursor: int | None = self._start
         """The search is complete up to this ID, in its order, or is all done (None). It reveals no hidden message."""
 
@@ -137,7 +140,7 @@ class Search:
         yield from self._catch_up()
 
     def _catch_up(self) -> Iterator[None]:
-        """Compare the candidates of `_files` that the search has passed, and move the cursor."""
+        """Compare the messages whose files may decide, as far as the search has come, and move the cursor."""
         while (id := self._files.next_id) is not None and self._has_passed(id) and not self._is_beyond_page(id):
             if candidate := (yield from self._files.take_next()):
                 found = Found(id, candidate.key, self._state.changes.version_of(id))
@@ -173,7 +176,7 @@ class Search:
                     yield
 
     def found(self) -> list[Found]:
-        """Newest first. Ask `is_current` in the moment of using one."""
+        """Return the results so far, newest first. They may become stale, so ask `is_current` just before using one."""
         return sorted((one for one in self._best if one.id >= (self.cursor or 0)), reverse=True)
 
     def is_current(self, found: Found) -> bool:
@@ -194,11 +197,11 @@ class Search:
         return any(self._matcher.matches(pack(edit.kind, edit.key, edit.value)) for edit in edits)
 
     def _is_done(self, index: int) -> bool:
-        """Whether entries up to this index can add nothing."""
+        """Whether the entries at this index and below can no longer change the page."""
         return index < self._first_id or (len(self._best) == self._limit and index < self._best[0].id)
 
     def _edited_by(self, entry: int) -> int:
-        """The message of an edit that is its last, or may have been when this search began. Otherwise 0."""
+        """Return the ID of an edit's message, or 0 if a later change had replaced it before this search began."""
         changes = self._state.changes
         number = changes.message_changed_by(entry)
         if number is None and changes.any_between(self._last_index + 1, self._state.applied_index):
@@ -224,7 +227,7 @@ class Search:
                 self._keep(found)
 
     def _has_wanted_date(self, id: int) -> bool:
-        """Whether the message's date is in the searched range. Without a set-back, the range of IDs ensures that."""
+        """Whether the message's date is in the searched range. The IDs ensure it unless a clock was set back."""
         state, (since_ms, until_ms) = self._state, self._dates_ms
         posts = self._reader.entries(id, id) if state.time_corrections and (since_ms or until_ms < inf) else ()
         return all(
@@ -269,7 +272,7 @@ class Search:
                 yield hits
 
     def _scan(self, segment: Mapped, offset: int, first_index: int, end: int) -> Iterator[Hits]:
-        """Without an index. Records can only be walked forwards, so they are first divided into pieces."""
+        """Yield the hits among unindexed records, newest first. Records are walked forwards, so it goes in pieces."""
         pieces = []
         for piece in pieces_of(segment, offset, first_index, end, self._step_bytes):
             pieces.append(piece)

@@ -15,7 +15,7 @@ from raftchat.chat.patterns import lazy_pattern
 
 BREAK = " "
 JOIN = "\b"
-"""Takes back the break before it."""
+"""In a result of `fold`, removes the `BREAK` before it, so that the letters join the previous term."""
 
 _IGNORED = lazy_pattern(
     "["
@@ -45,7 +45,7 @@ _UNDECOMPOSED = str.maketrans(
 
 
 def fold(character: str) -> str:
-    """Letters of a term, with BREAK and JOIN. Empty if the character is ignored."""
+    """Return the letters that a character counts as, with `BREAK` between terms. An ignored character has none."""
     if character.isascii():  # `_terms.pyx` folds these at its import, which should not compile the patterns.
         return character.lower() if character.isalnum() else BREAK
     plain = unicodedata.normalize("NFKD", unicodedata.normalize("NFKD", character).casefold())

@@ -37,6 +37,8 @@ def wanted_words(clauses: Sequence[Clause]) -> list[Clause]:
 
 
 class Candidate(NamedTuple):
+    """A message that is yet to be compared together with its files."""
+
     id: int
     key: bytes
     words: int
@@ -44,7 +46,10 @@ class Candidate(NamedTuple):
 
 
 class InFiles:
-    """While there is a `next_id`, exhaust `take_next`, and ask `matches`. Both raise the log's read errors."""
+    """Lists the messages whose files may decide whether they match, in the order of the page.
+
+    While there is a `next_id`, exhaust `take_next`, and ask `matches`. Both raise the log's read errors.
+    """
 
     def __init__(
         self,
@@ -106,6 +111,7 @@ class InFiles:
         self._candidates[new.id] = new._replace(words=new.words | known.words) if known else new
 
     def _list_if_few(self) -> Iterator[None]:
+        """List all candidates at once, unless more than `FEW_MAX` files may have a word."""
         self._batch, words_of = BATCH_MIN, dict[int, int]()
         with closing(self._entry_words.postings(self._texts, IS_FILE_TEXT)) as postings:
             for words, entries in postings:
@@ -118,6 +124,7 @@ class InFiles:
         self._unlisted = range(0)
 
     def _list_batch(self) -> Iterator[None]:
+        """List those of the next messages that, together with their files, may have all wanted words."""
         files, unlisted = self._texts.of_first_messages(self._unlisted, self._batch, reverse=self._sign < 0)
         readable = [file for file in files if self._sees(file.key)]
         of_files = yield from self._entry_words.of({file.entry for file in readable}, IS_FILE_TEXT)
@@ -125,10 +132,10 @@ class InFiles:
         lacking = {version for version, each in by_version.items() if each.words != self.all_words}
         of_messages = yield from self._entry_words.of(lacking, _HAS_FILE)
         for version, each in by_version.items():
-            # An edit that was made during the search is not looked up.
+            # An edit that was made during the search was not looked up, so it may have any word.
             if each.words | of_messages.get(version, 0) == self.all_words or version > self._last_index:
                 self._add(each)
-        if readable:  # The search's cursor can then move, although the batch has no match.
+        if readable:  # The last message is always a candidate, so that the cursor moves even without a match.
             self._add(Candidate(readable[-1].id, readable[-1].key, 0))
         self._unlisted, self._batch = unlisted, min(2 * self._batch, BATCH_MAX)
 

@@ -1,7 +1,7 @@
 """A segment's term index: a file of runs, each for a stretch of its records (docs/dev/log-format.md, "Term index").
 
-Runs are only appended, and never flushed: a reader uses those that are whole, and checks whatever it reads. Readers
-keep nothing between two searches, so there is nothing to invalidate and no deleted file stays open.
+A file only grows: a run is replaced in a copy of it. Runs are never flushed, so a reader uses those that are whole, and
+checks whatever it reads. Readers keep nothing between two searches, so no deleted file stays open.
 """
 
 from __future__ import annotations
@@ -33,10 +33,10 @@ _HEADER = Struct("<B7s4sIQQQQQ8sIIQQ")
 _CHECKSUM = Struct("<Q")
 _HEADER_BYTES = _HEADER.size + _CHECKSUM.size
 _WIDE_CLAUSES_MAX = 4
-"""The clauses with variants that are looked up, which keeps a step short. The matcher checks the others."""
+"""How many clauses with variants are looked up at most, which keeps a step short. The matcher checks the others."""
 
 Read = Callable[[int, int], bytes]
-"""(offset, size) → bytes of an index file; fewer at its end."""
+"""Reads an index file: takes an offset and a size, and returns fewer bytes at the file's end."""
 
 
 class Reader(Protocol):
@@ -48,7 +48,7 @@ class Reader(Protocol):
 
 class Run(NamedTuple):
     position: int
-    """In the index file. The fields of the header follow."""
+    """The run's offset in the index file. All other fields are those of its header."""
     version: int
     magic: bytes
     unicode: bytes
@@ -59,7 +59,7 @@ class Run(NamedTuple):
     end: int
     last_offset: int
     last_checksum: bytes
-    """Of its last record. A copied directory may go on with other entries than the index has seen."""
+    """The checksum of its last record. In a copied directory, the log may have other entries than the index saw."""
     directory_bytes: int
     blocks_bytes: int
     directory_checksum: int
@@ -79,7 +79,7 @@ def path_of(segment_path: str) -> str:
 
 
 def build_run(segment: Mapped, start: int, end: int) -> bytes:
-    """A run for the records between two offsets, or for the first of them. Raises CorruptLog, OSError."""
+    """Index the records between two offsets, or fewer if they have very many terms. Raises CorruptLog, OSError."""
     tables = _runs.build_tables(segment, start, end)
     header = _HEADER.pack(
         VERSION, _MAGIC, _UNICODE, tables.records, segment.segment_id, tables.last_index, start, tables.end,
@@ -100,14 +100,14 @@ class IndexFile:
         self._size_bytes = size_bytes
         self.discard = discard
         self._last: tuple[Run, Lookup] | None = None
-        """The run that was asked last. A ranking looks up one word after the other."""
+        """The last run that was used, with its `Lookup`. A ranking looks up many words in one run."""
 
     @classmethod
     def of_bytes(cls, data: bytes) -> IndexFile:
         return cls(lambda offset, size: data[offset : offset + size], len(data))
 
     def _whole_runs(self) -> Iterator[Run]:
-        """Up to one that is cut off, or of another version. Raises Damaged."""
+        """Yield the file's runs, and stop at one that is cut off or of another version. Raises Damaged."""
         position = 0
         while position + _HEADER_BYTES <= self._size_bytes:
             header = self._read(position, _HEADER_BYTES)
@@ -120,7 +120,7 @@ class IndexFile:
             yield run
 
     def runs(self, segment: Mapped) -> list[Run]:
-        """The usable runs. They follow each other from the segment's first record on. Raises Damaged."""
+        """Return the usable runs. They follow each other from the segment's first record on. Raises Damaged."""
         found, start = [], segment.start
         for run in self._whole_runs():
             if (
@@ -140,11 +140,11 @@ class IndexFile:
         return table
 
     def steps(self, run: Run) -> bytes:
-        """Raises Damaged."""
+        """Return a run's table with the offset of every `STEP_RECORDS`th record. Raises Damaged."""
         return self._table(run.position + _HEADER_BYTES + run.directory_bytes, run.steps_bytes, run.steps_checksum)
 
     def lookup(self, run: Run) -> Lookup:
-        """Raises Damaged."""
+        """Return the object that looks terms up in a run. Raises Damaged."""
         if self._last is None or self._last[0] is not run:
             directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
             blocks_at = run.next_position - run.blocks_bytes
@@ -152,7 +152,7 @@ class IndexFile:
         return self._last[1]
 
     def candidates(self, run: Run, clauses: Sequence[Clause]) -> int:
-        """A set of bits: the run's records that may satisfy the clauses. Raises Damaged."""
+        """Return a bit for each of the run's records that may satisfy the clauses. Raises Damaged."""
         having, left, wide = self.lookup(run).having, (1 << run.records) - 1, 0
         for clause in clauses:
             if clause.variants and (wide := wide + 1) > _WIDE_CLAUSES_MAX:
@@ -180,14 +180,14 @@ def _is_exact(pattern: bytes) -> bool:
 
 @contextlib.contextmanager
 def open_index(segment: Mapped) -> Iterator[IndexFile]:
-    """The segment's index on disk; an empty one if it cannot be opened. The indexer rebuilds what is discarded."""
+    """Open a segment's index, or yield an empty one if that fails. The indexer rebuilds one that is discarded."""
     path = path_of(segment.path)
 
     def read(offset: int, size: int) -> bytes:
         try:
             return os.pread(fd, size, offset)
         except OSError as error:
-            # Entering this for each read would cost more than the read.
+            # `reading` reports bad sectors. Entering it around each read would cost more than the read.
             with contextlib.suppress(OSError), reading(path):
                 raise
             raise Damaged(error.strerror) from error
@@ -209,7 +209,7 @@ def open_index(segment: Mapped) -> Iterator[IndexFile]:
 
 
 def after(segment: Mapped, runs: Sequence[Run]) -> tuple[int, int]:
-    """The offset and lowest index of the first record that these runs do not cover."""
+    """Return the offset and lowest index of the first record that these runs do not cover."""
     return (runs[-1].end, runs[-1].last_index + 1) if runs else (segment.start, segment.base_index)
 
 

@@ -34,11 +34,11 @@ log = logging.getLogger(__name__)
 
 _PROGRESS_INTERVAL_S = 5
 _PROVISIONAL_INTERVAL_S = 10
-"""Under load, a run is full before that, so nothing is indexed twice."""
+"""The pause before a provisional run. Under load, a run fills sooner, so nothing is indexed twice."""
 _PROVISIONAL_SHARE = 1 / 16
-"""A provisional run is due when this share of a step has no index."""
+"""A provisional run is due when the bytes without an index reach this share of a full run."""
 _RESERVED_SEGMENTS = 3
-"""Free disk space that is left to the log, besides the ballast."""
+"""The free disk space, in segments, that indexing leaves to the log besides the ballast."""
 
 
 class Segment(Protocol):
@@ -54,19 +54,21 @@ class Extent(NamedTuple):
     """The log at one moment."""
 
     segments: Sequence[Segment]
-    """Live, the oldest first. The last one is active, and its `last_index` is not used."""
+    """The live segments, oldest first. The last one is active, and its `last_index` is not used."""
     commit_index: int
     active_used_bytes: int
 
 
 class _Indexed(NamedTuple):
+    """How far a segment's index reaches."""
+
     final_offset: int
-    """In the segment: of the first record that has no run, or only a provisional one."""
+    """The offset of the segment's first record that has no run, or only a provisional one."""
     offset: int
-    """In the segment: of the first record without an index."""
+    """The offset of the segment's first record that has no run at all."""
     next_index: int
     size_bytes: int
-    """Of the index file."""
+    """The size of the index file."""
 
 
 def next_run(segment: Mapped, runs: Sequence[Run], step_bytes: int, *, may_be_short: bool) -> tuple[int, bytes]:
@@ -81,27 +83,27 @@ def next_run(segment: Mapped, runs: Sequence[Run], step_bytes: int, *, may_be_sh
 
 
 class Indexer:
-    """For one thread."""
+    """Writes the missing term and author indexes of a log, one step at a time. It is not thread-safe."""
 
     def __init__(self, config: Config) -> None:
         self._step_bytes = config.search_step_bytes
         self._reserved_bytes = (_RESERVED_SEGMENTS + config.ballast_segments) * config.segment_size_bytes
         self._indexed: dict[str, _Indexed] = {}
-        """By the segment's path."""
+        """How far each segment is indexed, by its path."""
         self._provisional: dict[str, int] = {}
         """Where a provisional run begins, by the segment's path. A restart forgets it, and so keeps that run."""
         self._authors = AuthorIndexer(self._require_space)
         self._unreadable: set[str] = set()
         self._complete: Sequence[Segment] = ()
-        """The last list whose sealed segments were all indexed. The list is a new object when the layout changes."""
+        """The last `Extent.segments` whose sealed segments were all indexed. A change makes a new list."""
 
     def lag_entries(self, extent: Extent) -> int:
-        """Committed entries that a search has to scan."""
+        """Return the number of committed entries without an index, which a search has to scan."""
         lags = (max(0, last + 1 - self._of(segment).next_index) for segment, last in self._pending(extent))
         return sum(lag % SKIPPED_IDS for lag in lags)  # The modulo leaves out skipped IDs, which have no entries.
 
     def _pending(self, extent: Extent) -> list[tuple[Segment, int]]:
-        """The segments that are not fully indexed, newest first, each with its last committed index."""
+        """Return the segments that are not fully indexed, newest first, each with its last committed index."""
         segments = () if extent.segments is self._complete else extent.segments[-2::-1]
         sealed = [segment for segment in segments if self._of(segment).next_index <= segment.last_index]
         if not sealed:
@@ -126,7 +128,7 @@ class Indexer:
         self._complete = ()
 
     def retry_unreadable(self) -> None:
-        """From any thread."""
+        """Let the next steps try the segments again that could not be read. Any thread may call this."""
         self._unreadable.clear()
         self._complete = ()
 
@@ -232,7 +234,7 @@ def _size_bytes(path: str) -> int:
 
 
 def _mapped(segment: Segment, last_index: int) -> Mapped:
-    """Mapped for as long as it is referenced. Raises OSError, LogError."""
+    """Map a segment into memory, for as long as the result is referenced. Raises OSError, LogError."""
     header = read_header(segment.path)
     with open(segment.path, "rb") as file:
         data = map_read_only(file.fileno())
@@ -241,7 +243,7 @@ def _mapped(segment: Segment, last_index: int) -> Mapped:
 
 class IndexerThread(WatchedThread):
     def __init__(self, config: Config, extent: Callable[[], Extent], on_lag: Callable[[int], None]) -> None:
-        """Both are called in this thread. `on_lag` gets the number of committed entries that have no index."""
+        """The new thread calls `extent`, and gives `on_lag` the number of committed entries that have no index."""
         super().__init__(name="search index", daemon=True)
         self._indexer = Indexer(config)
         self._interval_s = config.store_interval_ms / 1000
@@ -254,17 +256,17 @@ class IndexerThread(WatchedThread):
         self._stopping = WatchedEvent()
 
     def wake(self) -> None:
-        """The log has changed. From any thread; very cheap."""
+        """Tell the thread that the log has changed. This is very cheap, and any thread may call it."""
         if not self._wake.is_set():
             self._wake.set()
 
     def retry_unreadable(self) -> None:
-        """A segment was repaired. From any thread."""
+        """Try the unreadable segments again, because one was repaired. Any thread may call this."""
         self._indexer.retry_unreadable()
         self.wake()
 
     def stop(self) -> None:
-        """The thread ends after the run that it is building."""
+        """Let the thread end after the run that it is building."""
         self._stopping.set()
         self._wake.set()
 

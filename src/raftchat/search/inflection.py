@@ -79,7 +79,7 @@ _TEH_MARBUTA, _HEH = "\u0629", "\u0647"
 _ARABIC_PLURAL = "ات"
 _ARABIC_OWNERS = ("ي", "ك", "ه", "ها", "نا", "كم", "هم")
 _USUAL_STARTS = ("", "ال", "وال", "بال", "لل", "و")
-"""The starts that rarer forms get. All of them would double the size of the index."""
+"""The Arabic prefixes that a word's rarer forms get. All prefixes would double the size of the keyword index."""
 
 
 def forms_of(word: str, *, may_be_name: bool = False) -> set[str]:

@@ -1,5 +1,7 @@
-"""What rings for a keyword. As in a search, a word has forms and spellings unless it stands in quotation marks.
-A star at an end stands for more letters. Accents matter only where leaving them out often makes another word.
+"""Turns a keyword into the patterns that a text must match to notify its owner.
+
+A word has forms and spellings unless it stands in quotation marks. A star at an end stands for more letters. Accents
+matter only where leaving them out often makes another word.
 
 This is the only place with that rule. The page gets its results in the frame `Notifications`.
 """
@@ -19,7 +21,7 @@ from raftchat.search.variants import SPELL_UMLAUTS, kana_spellings
 _INFLECTED_WORDS_MAX = 4
 _UMLAUTS_MAX = 2
 _JOINED_MIN_BYTES = 4
-"""Of a keyword without its signs: `U.S.` must not ring for "us"."""
+"""A keyword also matches without its signs if this much is left: `U.S.` must not ring for "us"."""
 _SIGNED = lazy_pattern(r"\A[-#$.@]|[#+]\Z")
 _QUOTED = lazy_pattern(r'["“”„«»「].*["“”«»」]')
 _EMOJI_CODE = lazy_pattern(r"(?<!\w):[\w+'-]+:(?!\w)")
@@ -36,11 +38,11 @@ class Pattern(NamedTuple):
     """A keyword in the form in which it is searched for."""
 
     words: bytes
-    """Folded, with a space at each end at which a word of the text must end too."""
+    """The folded keyword. A space at its start or end means that a word of the text must start or end there."""
     literal: str = ""
     """What the `lowered` text must also contain. By its words alone, `C++` would match "plan C", and `får` "far"."""
     spellings: tuple[bytes, ...] = ()
-    """The phrases that count together with the forms of their last word."""
+    """The keyword's spellings. Each also matches with the other forms of its last word."""
     may_be_name: bool = False
     """The keyword begins with a capital."""
 
@@ -107,7 +109,7 @@ def _whole_words_for(keyword: str) -> list[Pattern]:
 
 
 def _is_other_word_without_accents(typed: str, may_be_name: bool) -> bool:
-    """Guess by the length: "schon" is not `schön`, nor "the" `thé`. But "cafe" is `café`, and "Bjorn" is `Björn`."""
+    """Guess by length whether dropping the accents makes another word: "schon" is not `schön`, but "cafe" is `café`."""
     if _OWN_LETTER.search(typed):
         return len(typed) <= (3 if may_be_name else 5)
     return len(typed) <= 3 and not may_be_name

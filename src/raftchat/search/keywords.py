@@ -67,7 +67,7 @@ class KeywordIndex:
         self.settings = settings
         self._revision = 0
         self._own: dict[int, tuple[PersonSettings, dict[Pattern, int]]] = {}
-        """By account: the settings from which its patterns were made, and those patterns."""
+        """For each account, the settings from which its patterns were made, and those patterns."""
         self._owners: dict[Pattern, list[int]] = {}
         """The accounts that have a pattern, by the pattern without its `literal`."""
         self._signed: dict[bytes, Counter[Pattern]] = {}

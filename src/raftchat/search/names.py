@@ -35,7 +35,7 @@ def keys_of(name: str) -> tuple[str, ...]:
 
 
 def _folded(text: str) -> str:
-    """Unlike in a message, signs and spaces stay."""
+    """Fold a name's letters and digits, and keep its signs and spaces."""
     return "".join(map(_folded_character, text.translate(TO_KATAKANA))).translate(_FINAL_HEH)
 
 
@@ -55,7 +55,7 @@ def is_same(name: str, other: str) -> bool:
 
 
 def shown_as(state: ChatState, text: str) -> list[Account]:
-    """Those whose display name is the text; if there are none, those who have it as whole words of that name."""
+    """Return the accounts whose display name is the text, or else those whose display name has it as whole words."""
     if len(text) > NAME_SIZE_MAX_BYTES or not (wanted := " ".join(text.split())):
         return []
     parts = [f" {part} " for part in keys_of(wanted) if part]

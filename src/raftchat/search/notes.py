@@ -34,7 +34,7 @@ def notes_within(state: ChatState, query: Query, before: int) -> list[Found]:
 
 
 def note_record(state: ChatState, note: Found, changed_ms: int) -> tuple[dict[str, Any], bytes]:
-    """Return a current note in the form of a message, and of that message's record."""
+    """Return a current note twice: as a message for the results, and as a post's record for the matcher."""
     fields = {"User": state.notes.editor(state, note.key), "Message": state.notes.text(note.key)}
     post = {"ID": note.id, "PostedAt": rfc3339(changed_ms).decode(), **fields}
     return post, pack(KIND_POST, note.key, orjson.dumps(fields)[1:-1])

@@ -31,9 +31,9 @@ from raftchat.search.ranked_words import RankedWords
 COMBINATIONS = 150
 """How many conversations are collected from all of history because words come together in them."""
 LISTED_MAX = 150_000
-"""The messages of a filter are not listed if they seem to be more. So many pass that the quotas are soon used up."""
+"""A filter's messages are listed only if they seem to be at most this many. With more, the quotas soon end a search."""
 _LISTED_SAMPLE = 20_000
-"""How many are listed before their number is estimated, from the share of the rooms that they came from."""
+"""After this many of a filter's messages, their total is estimated from the share of the rooms listed so far."""
 _STEP_BYTES = 64 * 1024
 _STEP_LISTED = 2_000
 _STEP_LOOK_UPS = 4
@@ -50,7 +50,7 @@ class Source(NamedTuple):
     floors: dict[bytes, int]
     """The first ID of each readable room."""
     room_terms: bytes | None
-    """Those rooms, as `Lookup.in_rooms` takes them. None: no room is hidden."""
+    """The sorted terms of the readable rooms, for `Lookup.in_rooms`. It is None if no room is hidden."""
 
 
 class PassageSearch(Search):
@@ -69,7 +69,7 @@ class PassageSearch(Search):
         self._has_conditions = bool(query.filters or query.not_by or state.time_corrections)
         self._has_files = bool(state.files.texts)
         self._below = self._last_index + 1
-        """The oldest entry so far. A run whose index is damaged is searched again, and its hits must count once."""
+        """The oldest hit's entry. A run with a damaged index is searched again, and its hits must count only once."""
         self.passages: list[Passage] = []
 
     @property
@@ -198,14 +198,14 @@ class _RunWords:
         return bytearray(self._index.candidates(self._run, clauses).to_bytes(len(self._allowed), "little"))
 
     def with_any(self, sets: Sequence[int]) -> bytes:
-        """Return a bit for each record that has one of these sets, which were looked up."""
+        """Return a bit for each allowed record that may have all words of any one set. Call `look_up` first."""
         return any_of(map(self._having.__getitem__, sets), self._allowed)
 
     def steps(self) -> bytes:
         return self._index.steps(self._run)
 
     def add_to(self, proposals: Proposals) -> None:
-        """Add the records that have one of the proposals' words, which were looked up."""
+        """Give `proposals` the allowed records that may have any of its words. Call `look_up` for these first."""
         proposals.add_run(self._lookup.roots(), self.records, self._having, self._allowed)
 
 
@@ -215,7 +215,7 @@ class MessageSearch(PassageSearch):
     def __init__(
         self, source: Source, query: Query, words: RankedWords, quotas: dict[int, int], weights: dict[int, int]
     ) -> None:
-        """`weights`: of the words whose combinations are looked for, by their places in the query."""
+        """`weights` has the weight of each word that counts for combinations, by its place in the query."""
         super().__init__(source, query, words, quotas)
         self._proposals = Proposals(weights, words.required)
         self._combinations = Combinations(self._proposals, COMBINATIONS)
@@ -271,7 +271,7 @@ class MessageSearch(PassageSearch):
     def _allowed(self, index: IndexFile, run: Run, first_index: int) -> int:
         if self._listed is None:
             return super()._allowed(index, run, first_index)
-        # The table of roots does not tell which reply an edit belongs to.
+        # The index does not tell which message an edit belongs to, so all edits are allowed.
         listed = int.from_bytes(self._listed.in_run(index.lookup(run).roots(), run.records), "little")
         listed |= index.candidates(run, [IS_EDIT])
         return listed and listed & super()._allowed(index, run, first_index)

@@ -27,7 +27,7 @@ from raftchat.search.variants import JUDGED_MAX, Variants, corrections_of, kana_
 
 QUERY_MAX_CHARACTERS = 1_000
 PARTS_MAX = 32
-"""Words, phrases and operators of one query."""
+"""How many words, phrases and operators one query may have."""
 MARKS_MAX = 50
 MATCHES = ("exact", "similar", "fuzzy")
 """How a word outside quotation marks may match. Each finds all that the one before it finds."""
@@ -60,7 +60,7 @@ class BadQuery(Refused):
 
 
 class Clause(NamedTuple):
-    """A message's terms (`_terms.pyx`) contain one of the patterns; or none, if it is negated."""
+    """A condition that a message's terms (`_terms.pyx`) contain one of the patterns, or none if it is negated."""
 
     patterns: tuple[bytes, ...]
     negated: bool = False
@@ -84,13 +84,13 @@ IS_EDIT = Clause((b" :edit ",))
 @dataclass(slots=True)
 class Query:
     clauses: list[Clause] = field(default_factory=list)
-    """All must hold."""
+    """The conditions on a message's terms, which all must hold."""
     first_id: int = 1
     since_ms: int | None = None
     until_ms: int | None = None
-    """Exclusive."""
+    """Only messages from before this time are found."""
     not_by: str | None = None
-    """An author's exact name. A clause could not tell Zoe from Zoé."""
+    """The exact name of an author whose messages are left out. A clause could not tell Zoe from Zoé."""
     filters: list[Filter] = field(default_factory=list)
     """The conditions on the chat state, which all must hold too (`filters.passes`)."""
     typed: list[str] = field(default_factory=list)
@@ -114,18 +114,18 @@ class Query:
 
 
 def mentions_of(account: Account) -> Query:
-    """What others wrote to the account or to everybody. Before the account existed, its name meant somebody else."""
+    """Return a query for others' mentions of the account or of everybody, since the account has existed."""
     return Query([_mentioning(account.name, "here", "all")], account.id, not_by=account.name)
 
 
 def naming(account: Account, keys: Iterable[bytes], after: int, *others: str) -> Query:
-    """What others wrote in these rooms above an ID, with the name of the account, one of its groups, or `others`."""
+    """Return a query for others' mentions of the account, its groups or `others`, in these rooms above an ID."""
     wanted = in_rooms(keys, max(account.id, after + 1))
     return Query([_mentioning(account.name, *others), *wanted.clauses], wanted.first_id, not_by=account.name)
 
 
 def written_by(name: str, first_id: int) -> Query:
-    """Also finds names that differ in case or accents."""
+    """Return a query for an author's messages from an ID on. It also finds names that differ in case or accents."""
     return Query([Clause((_author(name),))], first_id)
 
 
@@ -151,8 +151,9 @@ def parse(
     *,
     is_ranked: bool = False,
 ) -> Query:
-    """Dates are days in `zone`. `people`: the only accounts that `me` sees. `match`: see MATCHES. Raises BadQuery.
+    """Turn typed text into a query. Raises BadQuery.
 
+    Dates are days in `zone`. `people` are the only accounts that `me` sees. `match` is one of `MATCHES`.
     A query for a ranking may be a pasted question: it may have any number of plain words, and a stray quotation mark.
     """
     if len(text) > QUERY_MAX_CHARACTERS:
@@ -200,7 +201,7 @@ def _unknown_filter(typed: str, known: str) -> BadQuery:
 def _with_spaced_names(
     parts: list[tuple[str, ...]], resolve: Callable[[str], Account | None], me: Account | None
 ) -> list[tuple[str, ...]]:
-    """`from: ada` is `from:ada` if there is such an account. Otherwise it may be pasted from a mail."""
+    """Join `from: ada` to `from:ada` if there is such an account. Otherwise it may be pasted from a mail."""
     joined: list[tuple[str, ...]] = []
     for part in parts:
         minus, operator, quoted, _, bare = part
@@ -221,9 +222,9 @@ class _Parser:
         self._zone = zone
         self._query = Query()
         self._alternatives: dict[str, list[bytes]] = {}
-        """A message has one author and one room, so several of them mean any."""
+        """The patterns of `from:` and `in:`. A message has one author and one room, so any of several will do."""
         self._assignees: list[Assigned] = []
-        """A task has one assignee, so several of them also mean any."""
+        """The conditions of `assignee:`. A task has one assignee, so any of several will do."""
 
     def resolve(self, name: str) -> Account | None:
         account = self._state.accounts.resolve(name)
@@ -242,7 +243,7 @@ class _Parser:
         self._query.typed.append(typed)
 
     def without(self, text: str, unless: bytes) -> None:
-        """`rm -rf` excludes the word rf, but not a message that has it as an option."""
+        """Exclude a word, except from messages with the pattern `unless`: the query `rm -rf` still finds "rm -rf"."""
         if spelling.signed_words(text) == [text.lower()]:
             self._query.clauses.append(Clause((spelling.signed_pattern(text.lower()),), True))
         elif words_of(text).strip():
@@ -305,7 +306,7 @@ class _Parser:
         return [_author(name) for name in sorted(names)]
 
     def _shown_as(self, value: str) -> list[Account]:
-        """By display name, which guests do not see. An account's own name wins, so nobody can slip into its results."""
+        """Return the accounts with a display name. Guests get none, and an account's own name wins over any."""
         name = value.removeprefix("@")
         if self._account is None or self.resolve(name) is not None:
             return []
@@ -318,7 +319,7 @@ class _Parser:
         return found
 
     def _rooms(self, value: str) -> list[bytes]:
-        """`#` or `~` may come first. `@zoe` is also the direct room with Zoe, whose own name is random."""
+        """Return the patterns of a room, typed with or without `#` or `~`. `@zoe` is also the direct room with Zoe."""
         keys = {value.encode(), value.removeprefix("#").encode(), value.removeprefix("~").encode()}
         if self._account and value.startswith("@"):
             named = self._state.accounts.resolve(value[1:])
@@ -355,7 +356,7 @@ class _Parser:
         has_filter = query.filters or query.since_ms is not None or query.until_ms is not None
         if not has_filter and all(clause.negated and clause.is_text for clause in query.clauses):
             raise BadQuery("Give a word to search for, or an operator such as from: or in:.", cause="no_word")
-        # First what probably leaves the fewest candidates.
+        # The clauses that probably leave the fewest candidates come first.
         query.clauses.sort(key=lambda clause: (clause.negated, -len(clause.patterns[0])))
         return query
 
@@ -398,7 +399,7 @@ def _widened(clause: Clause, typed: str, match: str) -> Clause:
 
 
 def _day_ms(operator: str, value: str, zone: tzinfo) -> tuple[int, int]:
-    """The start and the exclusive end of a day. It has 23 or 25 hours when daylight saving begins or ends."""
+    """Return the start and the exclusive end of a day. It has 23 or 25 hours when daylight saving begins or ends."""
     with contextlib.suppress(ValueError):
         day = date.fromisoformat(value)
         following = date.fromordinal(min(day.toordinal() + 1, date.max.toordinal()))
@@ -408,7 +409,7 @@ def _day_ms(operator: str, value: str, zone: tzinfo) -> tuple[int, int]:
 
 
 def marks(text: str, clauses: Sequence[Clause]) -> list[list[int]]:
-    """[start, end] of the parts of a text that the clauses ask for, in code points: ascending and disjoint."""
+    """Return [start, end] of each part of a text that the clauses ask for, in code points, ascending and disjoint."""
     asked = {each for clause in clauses if clause.is_text and not clause.negated for each in clause.patterns}
     asked |= {clause.unless for clause in clauses if clause.unless}
     signed = {pattern for pattern in asked if pattern.startswith(spelling.SIGNED)}
@@ -454,7 +455,7 @@ def corrections(text: str, clauses: Sequence[Clause]) -> dict[str, str]:
 
 
 def _places(text: str, patterns: set[bytes], variants: Sequence[Variants]) -> Iterator[tuple[int, int]]:
-    """Start and end of the first words of a text that match, in code points."""
+    """Yield the start and end of the first words of a text that match, in code points."""
     words, places = words_of(text), []
     others = {b" %b " % word for each in variants for word in islice(each.among(words), MARKS_MAX)}
     for pattern in patterns | others:

@@ -11,9 +11,9 @@ from raftchat.search._terms import words_of
 from raftchat.search.query import Clause, Query
 
 PLAIN_WORDS_MAX = 32
-"""Each word is looked up in each run of the index. Of a longer question, some short words are left out."""
+"""The most unquoted words that count, because each is looked up in each run. A longer question loses short ones."""
 _OPENING_WORDS, _OPENING = 8, 1.5
-"""The first so many words of a query weigh so many times more."""
+"""The weights of a query's first `_OPENING_WORDS` words are multiplied by `_OPENING`."""
 _REPEATS_MAX, _REPEATED = 4, 0.5
 """A repeated word's weight is multiplied by its count, up to `_REPEATS_MAX`, to the power of `_REPEATED`."""
 _PIECE_MIN = 3
@@ -63,7 +63,7 @@ class RankedWords:
 
     @property
     def whole(self) -> int:
-        """The words that a message needs to be found by a strict search."""
+        """The set of all typed words, without the parts of words. A search by time needs them all in one message."""
         return self.required | (1 << max(self.typed.values(), default=0).bit_length()) - 1
 
     def lacking(self, words: int) -> list[str]:

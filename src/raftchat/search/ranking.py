@@ -38,7 +38,7 @@ from raftchat.search.ranked_words import PLAIN_WORDS_MAX, RankedWords
 QUOTA = 1_000
 """About how many short messages the quotas of a query's words add up to. A long message counts as several."""
 WIDTHS = 1, 4, 16
-"""The factors of the quotas in each round of collecting. The last one bounds the memory and the number of results."""
+"""Each round of collecting multiplies the quotas by one of these. The last bounds the memory and the results."""
 FILE_QUOTA = 30_000
 """The quota for the texts of files, which is about 6 MB, or 300 short files."""
 SAMPLE = 500
@@ -48,9 +48,9 @@ _LONG_WORDS = 16
 TIER = 50
 """How many conversations at a time are read whole, and ordered among themselves."""
 COMBINED_MAX = 8
-"""For how many plain words combinations are looked for. Each is looked up in all of the index."""
+"""At most this many unquoted words are used to find combinations, because each is looked up in the whole index."""
 _FILLER_SHARE, _TELLING_MIN = 0.03, 4
-"""A word in more than this share of the conversations is not combined, if so many rarer words are."""
+"""Combinations leave out a word in over `_FILLER_SHARE` of the conversations, if `_TELLING_MIN` rarer words remain."""
 _STEP_ROOMS, _STEP_MESSAGES = 500, 10_000
 _RARITY = 1.5
 """BM25's weight of a word is raised to this power, which favours rare words."""
@@ -64,7 +64,7 @@ def _quotas(is_common: list[bool], total: int, together: Iterable[int]) -> dict[
     The common words would use up any quota, so they get little if there are others.
     """
     others = is_common.count(False)
-    # Most rare words use only a part of theirs.
+    # Most rare words use only a part of their quota, so the quotas may add up to more than the total.
     of_rare, of_common = total // max(2, others * 2 // 3), total // (4 if others else 1) // max(2, sum(is_common))
     singles = {1 << word: of_common if each else of_rare for word, each in enumerate(is_common)}
     return dict.fromkeys(filter(None, together), total // 5) | singles
@@ -125,10 +125,10 @@ class Ranking:
         """The number of live messages below `before` in the readable rooms."""
         self._index_of = index_of
         self._passages: dict[int, Passage] = {}
-        """What all rounds have collected, by entry."""
+        """The passages that all rounds have collected, by their log index."""
         self._collected = Conversations([])
         self._quoted: dict[int, list[Passage]] = {}
-        """By a conversation's first message: the passages with a quoted word that were found only by reading it all."""
+        """The passages with a quoted word that only `_checked` has found, by their conversation's first ID."""
         self._complete_words = 0
         """The words whose texts were all collected, because they did not use up their quotas."""
         self._scorer = Scorer((), 0, frozenset())
@@ -137,8 +137,9 @@ class Ranking:
         self.newest_id = 0
         """The highest ID that was collected. With a `before` just above it, later pages ignore newer posts."""
         self.found: list[tuple[int, int]] = []
-        """Each conversation of the page: its place in the order, where some may be skipped, and its first message."""
+        """The page's conversations, each as its place in the whole order and its first ID. Places may have gaps."""
         self.next_place: int | None = None
+        """The place at which the next page starts, or None if this is the last."""
 
     def steps(self, start: int, limit: int) -> Generator[None]:
         """Find up to `limit` conversations, from the place `start` of the order on."""
@@ -147,7 +148,7 @@ class Ranking:
         sample = PassageSearch(source, Query(), everything, {0: min(round(SAMPLE * self._length), self._messages)})
         yield from sample.steps()
         sampled = Conversations(sample.passages)
-        # One conversation of the sample stands for so many.
+        # How many conversations of all history each one in the sample stands for.
         scale = self._messages / max(1, len(sample.passages))
         counts = sampled.frequencies()[: len(self.words.words)]
         estimates = [scale * count for count in counts]
@@ -264,7 +265,7 @@ class Ranking:
         return weights
 
     def _order(self, candidates: list[int], first_place: int, start: int, limit: int) -> Generator[None]:
-        """Add to the page those candidates whose places, which begin at `first_place`, are from `start` on."""
+        """Fill the page from the place `start` on. The first of these `candidates` has the place `first_place`."""
         for at in range(max(0, start - first_place) // TIER * TIER, len(candidates), TIER):
             tier = []
             for root in candidates[at : at + TIER]:

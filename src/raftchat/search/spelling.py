@@ -1,4 +1,4 @@
-"""Words as programmers write them, in a query and in a found text: `C++`, `--force`, `v1.2.3`, `My%20Plan.pdf`.
+"""Finds words as programmers write them, in a query and in a found text: `C++`, `--force`, `v1.2.3`, `My%20Plan.pdf`.
 
 Its twin finds the same in records; a test compares the two.
 
@@ -28,7 +28,7 @@ _ENCODED_CHARACTER = lazy_pattern(r"(?:%[0-9A-F]{2}(?:%[89AB][0-9A-F]){0,3})|.",
 
 
 def signed_words(typed: str) -> list[str]:
-    """The words of a query's part whose signs matter, in lower case."""
+    """Return the typed words whose signs matter, such as `C++`, in lower case."""
     return [word.lower() for word in _SIGNED.findall(unicodedata.normalize("NFKC", typed)) if word.isascii()]
 
 
@@ -37,13 +37,13 @@ def signed_pattern(word: str) -> bytes:
 
 
 def option_pattern(excluded: str) -> bytes:
-    """The pattern of `-rf` for `rf`. Empty if no command has such an option."""
+    """Return the pattern of a word as a command's option, `-rf` for `rf`. It is empty if the word cannot be one."""
     found = _OPTION.fullmatch(excluded)
     return signed_pattern(f"-{found[1].lower()}") if found else b""
 
 
 def signed_places(text: str, pattern: bytes) -> Iterator[tuple[int, int]]:
-    """Start and end of each place at which a text has the word of a signed pattern."""
+    """Yield the start and end of each place at which a text has the word of a signed pattern."""
     word = pattern.removeprefix(SIGNED).decode().strip()
     before = "" if word[0] in ".$" else "(?<![a-z0-9])"
     after = "(?![a-z0-9])" if word[-1].isalnum() else ""
@@ -51,7 +51,7 @@ def signed_places(text: str, pattern: bytes) -> Iterator[tuple[int, int]]:
 
 
 def other_readings(text: str) -> Iterator[tuple[str, Sequence[int]]]:
-    """Versions without the letters before them, and words with their `%20` decoded.
+    """Yield a text's version numbers without the letters before them, and its words with `%20` decoded.
 
     With each comes the place in the text of each of its characters, and of its end.
     """

@@ -1,6 +1,6 @@
 """The stems of folded words, from Snowball's stemmers. A message has no known language, so all of its script are tried.
 
-For one thread, as the stemmers are.
+It is not thread-safe, because the stemmers are not.
 """
 
 from __future__ import annotations

@@ -29,7 +29,7 @@ _WORD_MAX_BYTES = 128
 _CACHED_WORDS = 2048
 _UMLAUTS_MAX = 3
 _WITH_FEW_COMPOUNDS = "spanish", "french", "portuguese"
-"""These languages do not count for a part of a word: "frecuente" has no "cuenta"."""
+"""The languages whose forms are not looked for inside longer words: "frecuente" has no "cuenta"."""
 JUDGED_MAX = 200
 """How many words of one text are judged for one typed word. Each may need five stemmers, and a text has thousands."""
 
@@ -37,7 +37,7 @@ _ELISION = lazy_pattern(r"(?i)\A(?:[cdjlmnst]|(?:jus|lors|puis)?qu)['\u2019\u02b
 _CHANGING_END = lazy_pattern(r"(?:[ei]|(?<=...)ao?|(?<=..[ae])[lm])\Z")
 """The end of a stem that some forms lack: "polici" and "policy", "make" and "making", "local" and "locais"."""
 _CHANGED_LETTERS = {"e": "i", "i": "y"}
-"""What such forms have in its place: "use" and "using", "tri" and "try"."""
+"""The letter that replaces a stem's last one in some forms: "use" and "using", "tri" and "try"."""
 SPELL_UMLAUTS = str.maketrans({"ä": "ae", "ö": "oe", "ü": "ue"})
 _ARTICLES = ("ال", "ٱل", "وال", "بال", "فال", "كال", "لل", "ولل", "وبال")
 _PARTICLES = dict.fromkeys("بلفك", _LOOSE_MIN) | {"و": _WORD_MIN}
@@ -165,7 +165,7 @@ class _Rule:
         self._word, self._open_start, self._open_end = word, open_start, open_end
         self._stems: dict[str, set[str]] = {}
         self._roots: dict[str, tuple[str, ...]] = {}
-        """What its forms in each language begin with. A stemmer is slow, and is asked only about such words."""
+        """What the word's forms begin with, by language. A stemmer is slow, and is asked only about such words."""
         for language in languages if word.isalpha() else ():
             for stem in stems_of(word, language):
                 if roots := _roots_of(word, stem):
