@@ -32,7 +32,7 @@ _STEP_BYTES = 64 * 1024
 
 # The names of XML elements, without their prefixes.
 _WITH_TEXT = frozenset(("t", "v", "text"))
-_PARAGRAPHS = frozenset(("p", "h", "si", "row", "comment", "cm"))
+_PARAGRAPHS = frozenset(("p", "h", "si", "row", "comment", "cm", "title", "desc"))
 _SPACES = frozenset(("tab", "br", "cr", "s", "line-break", "c", "note-citation"))
 _HIDDEN = frozenset(("rPh", "Fallback", "moveFrom", "tracked-changes", "binary-data"))
 """The skipped elements: readings of Japanese words, second copies for older programs, deleted text, and pictures."""
@@ -91,5 +91,6 @@ class _Paragraphs:
     def _characters(self, text: str) -> None:
         name = self._open[-1]
         is_text = self._is_open_document or (name in _WITH_TEXT and not (name == "v" and self._is_shared_string))
-        if is_text and not self._hidden:
+        is_author_or_date = self._open[-2:-1] == ["annotation"] and name not in _PARAGRAPHS
+        if is_text and not is_author_or_date and not self._hidden:
             self._found.append(text)

@@ -50,6 +50,23 @@ def test_open_document_gives_its_paragraphs_without_deleted_ones() -> None:
 
 
 @pytest.mark.parametrize(
+    ("inserted", "words"),
+    [
+        (
+            "<office:annotation><dc:creator>Zoe</dc:creator><dc:date>2026-12-01T09:00:00</dc:date>"
+            "<text:p>agreed</text:p></office:annotation>",
+            ["agreed"],
+        ),
+        ("<draw:frame><svg:title>logo</svg:title><svg:desc>blue</svg:desc></draw:frame>", ["logo", "blue"]),
+    ],
+    ids=["comment", "picture"],
+)
+def test_open_document_keeps_a_word_apart_from_a_comment_or_picture_beside_it(inserted: str, words: list[str]) -> None:
+    data = zipped({"content.xml": f"<text:p>budget{inserted}<text:date>today</text:date></text:p>"})
+    assert text_of(office, data).beginning.split() == ["budget", *words, "today"]
+
+
+@pytest.mark.parametrize(
     ("text", "encoding"),
     [
         *(("Müller;Größe;12 €", each) for each in ("utf-8", "utf-8-sig", "utf-16", "cp1252")),
