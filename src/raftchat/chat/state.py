@@ -80,6 +80,7 @@ from raftchat.chat.part import Handle, Part, TablePart
 from raftchat.chat.principals import ValidPrincipals
 from raftchat.chat.retention.policies import Policies
 from raftchat.chat.rooms.access import Access
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.direct import Directs
 from raftchat.chat.rooms.expired_rooms import ExpiredRooms
 from raftchat.chat.rooms.gaps import Gaps
@@ -288,6 +289,19 @@ class ChatState:
         if key in self.access.rooms:
             return self.access.role(key, account) is not None
         return (added := self.externals.rooms.get(account)) is None or key in added
+
+    def owns(self, account: int, key: bytes) -> bool:
+        """The one rule for who owns a room, private or public. An administrator is no owner for being one."""
+        if key in self.access.rooms:
+            return self.access.role(key, account) is RoomRole.OWNER
+        return self.member_rights.may_change_room(self, account, key)
+
+    def owners_of(self, key: bytes) -> list[int]:
+        """The accounts that own a room, in order of ID. Some may be disabled."""
+        if (private := self.access.rooms.get(key)) is not None:
+            return sorted(id for id, member in private.members.items() if member.role is RoomRole.OWNER)
+        creator = self.member_rights.creators.get(key)
+        return [creator.account] if creator and self.owns(creator.account, key) else []
 
     def may_be_live(self, key: bytes, message_id: int) -> bool:
         """False if the room has no such message any more. Only the log knows whether that entry is a post to it."""
