@@ -63,3 +63,7 @@ class Space(IntEnum):
 
     MAIL_BY_DIGEST = 100
     DIGESTS_OF_MAIL = 101
+
+    LINE = 106
+    PEOPLE_OF_LINE = 107
+    LINES_OF_ROOM = 108

@@ -84,6 +84,7 @@ from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.direct import Directs
 from raftchat.chat.rooms.expired_rooms import ExpiredRooms
 from raftchat.chat.rooms.gaps import Gaps
+from raftchat.chat.rooms.lines import Lines
 from raftchat.chat.rooms.my_rooms import MyRooms
 from raftchat.chat.rooms.notes import Notes
 from raftchat.chat.rooms.removed_rooms import RemovedRooms
@@ -204,6 +205,7 @@ class ChatState:
     notes: Notes
     mail_threads: MailThreads
     file_texts: FileTexts
+    lines: Lines
     migrations: Migrations
 
     def __init__(self) -> None:

@@ -115,5 +115,7 @@ REFUSED_MAILS_WAIT = Rule(7)
 """A mail that is refused for another reason than its address is kept, and a test mail that passes ends all pauses."""
 URGENT_MESSAGES = Rule(7)
 """A post with `Urgent` rings through quiet times."""
+LINES = Rule(7)
+"""Rooms have lines, which say who came to read a private one."""
 FILE_TEXTS = Rule(7)
 """The readable files of a post wait for the leader to read their text."""
