@@ -1517,6 +1517,7 @@ export type Message = {
   };
   ByAssistant?: boolean;
   Bot?: boolean;
+  NoAccount?: boolean;
   Guest?: boolean;
   Task?: Task;
   Pinned?: boolean;

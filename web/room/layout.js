@@ -55,9 +55,9 @@ export function layOut({ room, thread = 0, window, divider, marks, refused }, ou
     while (breaks[0]?.after < message.ID) addMark(date, breaks.shift());
     while (asides[0]?.after < message.ID) addAside(new Date(Math.min(asides[0].date, date)), asides.shift());
     if (message === firstUnread) add(date, { key: "divider", line: "divider", text: tc("line above unread messages", "New") });
-    const { ID, User, Hook, Guest, ByAssistant, Gone, ReplyTo, Replies } = message;
+    const { ID, User, Hook, Guest, NoAccount, ByAssistant, Gone, ReplyTo, Replies } = message;
     // A hook's, a guest's or an assistant's post must not pass under the byline of somebody else with the same name.
-    const author = Hook || Guest ? `${User}\n${JSON.stringify(Hook ?? "guest")}` : ByAssistant ? `${User}\nassistant` : User;
+    const author = Hook || Guest || NoAccount ? `${User}\n${JSON.stringify(Hook ?? (Guest ? "guest" : "namesake"))}` : ByAssistant ? `${User}\nassistant` : User;
     add(date, { key: `m${ID}`, message, quotes: quoted(ReplyTo) }, Gone ? null : author);
     const text = ID === thread && (Replies ? repliesText(Replies) : t("No replies yet"));
     if (text) add(date, { key: "replies", line: "thread-start", text });

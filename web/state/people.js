@@ -9,7 +9,7 @@ import { t } from "../text/i18n.js";
 import { byName, initials, lookalikeKey } from "../text/names.js";
 
 /** @typedef {import("../protocol.js").Profile} Person */
-/** @typedef {{ User: string, ID?: number, Hook?: object, Guest?: boolean, Bot?: boolean, ByAssistant?: boolean }} Signed A message, perhaps an unsent one. */
+/** @typedef {{ User: string, ID?: number, Hook?: object, Guest?: boolean, NoAccount?: boolean, Bot?: boolean, ByAssistant?: boolean }} Signed A message, perhaps an unsent one. */
 /** @typedef {{ person: Person, keys: string[], initials: string, hue: number }} Row */
 
 const HUES = 12;
@@ -63,8 +63,8 @@ export class People {
   }
 
   /** A guest, a hook and an earlier holder of the name have no account. @param {Signed} message */
-  authorOf({ User, ID = Infinity, Hook, Guest }) {
-    const person = Hook || Guest ? undefined : this.get(User);
+  authorOf({ User, ID = Infinity, Hook, Guest, NoAccount }) {
+    const person = Hook || Guest || NoAccount ? undefined : this.get(User);
     return person && person.ID < ID ? person : undefined;
   }
 
@@ -79,10 +79,11 @@ export class People {
 
   /** Like `parts`, for a message's author. Hooks and guests have tags of their own. @param {Signed} message */
   authorParts(message) {
-    const { User, Hook, Guest } = message;
+    const { User, Hook, Guest, NoAccount } = message;
     if (this.authorOf(message)) return this.parts(User);
     const mayMislead = !Hook && !Guest && this.#displayed.size > 0;
-    const misleads = mayMislead && (this.#displayed.has(letters(folded(User))) || LIKE_LATIN.test(User));
+    const isAlike = mayMislead && (this.#displayed.has(letters(folded(User))) || LIKE_LATIN.test(User));
+    const misleads = isAlike || (NoAccount && this.#rows.has(User));
     // Translators: after an author's name
     return { name: User, note: misleads ? t("no account") : "" };
   }

@@ -59,9 +59,9 @@ export function rights({ auth, account }, { facts, refusal }) {
 // { edit, delete } for a message in `room`. Names prove nothing for guests or with --auth open. A message older than
 // the account belongs to an earlier user of the name.
 export function messageRights({ account, auth, guestAdmin, name, room, rooms }, message) {
-  const { ID, User, Guest, Poll, Confirm, BuiltInCall } = message;
+  const { ID, User, Guest, Hook, NoAccount, Poll, Confirm, BuiltInCall } = message;
   if (!account) return { edit: false, delete: guestAdmin === "here" && User === name };
-  const own = auth !== "open" && !Guest && User === name && ID > account.ID;
+  const own = auth !== "open" && !(Guest || Hook || NoAccount) && User === name && ID > account.ID;
   const { archived, role } = rooms.get(room) ?? {};
   return { edit: own && !archived && !Poll && !Confirm && !BuiltInCall, delete: own || account.Role === "admin" || role === "owner" };
 }

@@ -175,7 +175,8 @@ class History:
                 "ID": saved_id,
             }
         has_no_account = all(self._roster.is_without_account(*copy) for copy in copies)
-        if has_no_account and not message.guest and self._log.state.accounts.named(user):
+        members["NoAccount"] = has_no_account and message.no_account
+        if has_no_account and not (message.guest or message.no_account) and self._log.state.accounts.named(user):
             members["Guest"] = True  # Or that account would be shown as its author, and could edit it.
             self._lose("message of an account's namesake: now marked as a guest's", _where(key, message))
         members["ThreadOnly"] = "Thread" in members and all(copy.thread_only for _, copy in copies)
@@ -216,7 +217,7 @@ class History:
         for number, copy in copies:
             if copy.others:
                 thread, account_of = members.get("Thread", id), partial(self._account_of, number)
-                is_own = message.hook is None and not members["Guest"]
+                is_own = message.hook is None and not (members["Guest"] or members["NoAccount"])
                 author = account_of(copy.user) or 0 if is_own and not has_no_account else 0
                 self._add_others(MessageImported(key, id, thread, copy.others, account_of, author), message)
 

@@ -59,6 +59,7 @@ _READ_HERE = frozenset(
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
         *("Private", "LinkPreview", "Poll", "Confirm", "Urgent", "NotUrgent", "ByAssistant", "Bot", "BuiltInCall"),
+        "NoAccount",
         *bot_members.NAMES,
     )
 )
@@ -272,7 +273,8 @@ def _message(room: str, post: Fields, number: int) -> Message:
     message.guest = bool(post.get("Guest"))
     message.bot, message.by_assistant = bool(post.get("Bot")), bool(post.get("ByAssistant"))
     namesakes = {text(name) for name in post.get("Namesakes") or ()}
-    message.by_namesake = message.user in namesakes
+    message.no_account = bool(post.get("NoAccount"))
+    message.by_namesake = message.no_account or message.user in namesakes
     message.thread_only = bool(post.get("ThreadOnly"))
     if (call := text(post.get("Call"))).startswith("https://") and call in message.text:
         message.call = call[:URL_SIZE_MAX]

@@ -236,6 +236,8 @@ class Message:
     """For `bot_members.py`."""
     reminds_of: tuple[str, str] | None = None
     """The `ref` of a room, and of a message in it."""
+    no_account: bool = False
+    """It has the member `NoAccount`."""
     by_namesake: bool = False
     """The export's account of this name did not exist yet."""
     mentions: list[str] | None = None

@@ -35,7 +35,7 @@ def messages(subject: Subject) -> Rows:
     for id in search.ids():
         key, post = _live_message(subject, id)
         # The index folds names, so it finds Zoé for Zoe. Guests and hooks choose the name that they post under.
-        if post.get("User") != account.name or "Guest" in post or "Hook" in post:
+        if not account.wrote(id, post):
             yield None
             continue
         for file in post.get("Files", ()):

@@ -121,7 +121,7 @@ SETTINGS = {
     "Message.Call,BuiltInCall": (Reported("call: only"), Reported("post of the type custom_calls")),
     "Message.Layout,Fallback,Source": (Reported("buttons"), Reported("attachments.actions")),
     "Message.Guest,KeepUnread,Scheduled,Reminder,Streaming,Assistant,ByAssistant,Confirm": both(LACKS),
-    "Message.Urgent,NotUrgent": both(LACKS),
+    "Message.Urgent,NotUrgent,NoAccount": both(LACKS),
     "React.emoji,on,replaces": both(Brought("messages/0/Reactions")),
     "Pin.on": both(Brought("messages/0/Pinned")),
     "SetTask.state,assignee,author,replaces ImportTask.state,assignee,author,maker RemoveTask": both(LACKS),

@@ -63,6 +63,8 @@ if TYPE_CHECKING:
 ACCOUNTS_MAX = 1_000_000
 SESSIONS_MAX = 100
 """Logins per account, and as many API tokens. A further login ends the one that expires first; a token is refused."""
+WITHOUT_ACCOUNT = frozenset(("Guest", "Hook", "NoAccount"))
+"""The members by which a message says that its `User` is not the account of that name."""
 _FOR_ADMINISTRATORS = (Disable, Enable, Delete, SetRole, Record)
 _FOR_PEOPLE = (SetPassword, SetRole, BeginSession)
 
@@ -71,6 +73,7 @@ class Account:
     __slots__ = (
         "created_ms",
         "disabled",
+        "former",
         "guards",
         "id",
         "is_bot",
@@ -88,6 +91,8 @@ class Account:
         self.name = name
         self.guards = guards
         """The name's skeletons, as they were when it was registered."""
+        self.former: dict[str, tuple[str, ...]] = {}
+        """The guards of its former names, oldest first. They stay reserved, and lead to it (`renames.py`)."""
         self.role = role
         self.disabled = False
         self.is_bot = False
@@ -100,6 +105,14 @@ class Account:
         self.sessions: dict[int, Session] = {}
         self.until_ms = 0
         """The log time at which an external account is disabled. 0: never. Set by `externals.py`."""
+
+    def has_name(self, name: object) -> bool:
+        """Whether this is exactly its name, or a former one."""
+        return name == self.name or (type(name) is str and name in self.former)
+
+    def wrote(self, message_id: int, fields: Mapping[str, Any]) -> bool:
+        """The one rule of authorship. In a message that is older than the account, its name meant somebody else."""
+        return self.id < message_id and self.has_name(fields.get("User")) and WITHOUT_ACCOUNT.isdisjoint(fields)
 
     @property
     def is_external(self) -> bool:
@@ -332,6 +345,11 @@ class Accounts(Part):
         if account is None or account.name == name:
             return account
         return account if names.looks(account.name) == names.looks(name) else None
+
+    def author_of(self, message_id: int, fields: Mapping[str, Any]) -> Account | None:
+        """The account that wrote a message, if it still exists. The fields may be malformed."""
+        account = self.named(user) if type(user := fields.get("User")) is str else None
+        return account if account is not None and account.wrote(message_id, fields) else None
 
     def _folded(self, name: str) -> Account | None:
         """Like `named`, but confusable letters of other scripts match too."""

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from raftchat.chat.accounts.account_commands import By, Disable, Requester
-from raftchat.chat.accounts.accounts import AccountDisabled, AdminLost
+from raftchat.chat.accounts.accounts import WITHOUT_ACCOUNT, AccountDisabled, AdminLost
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART
@@ -63,8 +63,8 @@ class Purge(NamedTuple):
         return self.account < message_id < self.id and (self.is_by_account(fields) or self.is_by_hook(fields))
 
     def is_by_account(self, fields: Mapping[str, Any]) -> bool:
-        """Whether a message has the account's name, and comes from neither a guest nor a hook."""
-        return fields["User"] == self.user and "Guest" not in fields and "Hook" not in fields
+        """Whether a message has the account's name, and comes from no guest, hook or namesake."""
+        return fields["User"] == self.user and WITHOUT_ACCOUNT.isdisjoint(fields)
 
     def is_by_hook(self, fields: Mapping[str, Any]) -> bool:
         """Whether one of the account's hooks has posted a message."""

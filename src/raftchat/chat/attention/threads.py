@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat.accounts.accounts import WITHOUT_ACCOUNT
 from raftchat.chat.attention.thread_rows import NO_PLACE, Place, Thread, ThreadRows, bound_ahead
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.dead_rows import DeadRows
@@ -97,7 +98,7 @@ class ThreadMarked(NamedTuple):
 
 def accounts_in(state: ChatState, message_id: int, fields: Mapping[str, Any]) -> tuple[int | None, list[int]]:
     """The account that wrote a message, and those that it mentions by name."""
-    author = None if "Hook" in fields or "Guest" in fields else _account_named(state, message_id, fields.get("User"))
+    author = writer.id if (writer := state.accounts.author_of(message_id, fields)) else None
     if "Mentions" not in fields:
         return author, []
     return author, [account for name in fields["Mentions"] if (account := _account_named(state, message_id, name))]
@@ -106,7 +107,7 @@ def accounts_in(state: ChatState, message_id: int, fields: Mapping[str, Any]) ->
 def _account_named(state: ChatState, message_id: int, name: object) -> int | None:
     account = state.accounts.named(name) if type(name) is str else None
     # In a message that is older than the account, the name meant somebody else.
-    return account.id if account is not None and account.name == name and account.id < message_id else None
+    return account.id if account is not None and account.has_name(name) and account.id < message_id else None
 
 
 class Threads(TablePart, ThreadRows):
@@ -137,7 +138,7 @@ class Threads(TablePart, ThreadRows):
         for key, root, reply, fields in replied.replies:
             try:
                 user = fields.get("User")
-                if "Mentions" in fields or "Hook" in fields or "Guest" in fields or type(user) is not str:
+                if "Mentions" in fields or not WITHOUT_ACCOUNT.isdisjoint(fields) or type(user) is not str:
                     people = _people_of_reply(state, key, reply, fields)
                 else:
                     people = known.get((key, user)) or known.setdefault(

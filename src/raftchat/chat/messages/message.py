@@ -42,6 +42,7 @@ MEMBERS: dict[str, type] = {
     "ByAssistant": bool,
     "Bot": bool,
     "Guest": bool,
+    "NoAccount": bool,
     "EditedAt": str,
 }
 """In encoding order. Workers resolve them; they are never copied from a client. A node halts at an edit with a member

@@ -237,8 +237,8 @@ class Schedule(TablePart):
     def _follow_post(self, state: ChatState, post: RichPost) -> None:
         if "Scheduled" not in post.members or (item := self.rows.get(post.members["Scheduled"])) is None:
             return
-        writer = state.accounts.by_id[item.account].name
-        if item.is_reminder or orjson.loads(b"{%b}" % post.entry.value).get("User") == writer:
+        writer = state.accounts.by_id[item.account]
+        if item.is_reminder or writer.has_name(orjson.loads(b"{%b}" % post.entry.value).get("User")):
             if not item.repeats:
                 self._remove(state, item)
             elif item.next_ms:

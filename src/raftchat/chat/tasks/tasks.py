@@ -13,7 +13,6 @@ import msgspec
 import orjson
 
 from raftchat.chat.accounts.externals import ExternalChanged
-from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.dead_rows import DeadRows
@@ -390,8 +389,7 @@ def _mail_in(fields: Mapping[str, Any]) -> Mapping[str, Any]:
 
 
 def _author_of(state: ChatState, id: int, fields: Mapping[str, Any]) -> int:
-    own = {name: fields[name] for name in ("User", "Hook", "Guest") if name in fields}
-    return accounts_in(state, id, own)[0] or 0
+    return author.id if (author := state.accounts.author_of(id, fields)) else 0
 
 
 def _existing(state: ChatState, account: int) -> int:

@@ -796,6 +796,8 @@ class Message(MessageMethods):
     """A bot's account posted it. To avoid loops, a bot should not answer a message with `Bot` or `Hook`. Messages
     from before version 0.6.0 lack it.
     """
+    no_account: bool = False
+    """The account that is now called `User` did not write it: the name was somebody else's."""
     guest: bool = False
     """It was posted without a login, in a team that had an administrator. `User` proves nothing."""
     task: Task | None = None
@@ -844,6 +846,7 @@ class Message(MessageMethods):
             get("Assistant"),
             get("ByAssistant", False),
             get("Bot", False),
+            get("NoAccount", False),
             get("Guest", False),
             None if get("Task") is None else Task.from_json(value["Task"]),
             get("Pinned", False),
@@ -911,6 +914,8 @@ class Message(MessageMethods):
             value["ByAssistant"] = self.by_assistant
         if self.bot:
             value["Bot"] = self.bot
+        if self.no_account:
+            value["NoAccount"] = self.no_account
         if self.guest:
             value["Guest"] = self.guest
         if self.task:

@@ -35,7 +35,7 @@ class Question:
         return found
 
     def is_asked(self, account: Account) -> bool:
-        is_author = account.name == self.message.user and account.id < self.message.id
+        is_author = self.message.is_by(account)
         if is_author or account.is_bot or account.disabled or account.id not in self._state.accounts.by_id:
             return False
         return (self._seen is None or account.id in self._seen) and is_in_room(self._state, account.id, self.room)

@@ -161,7 +161,7 @@ def _named(services: Services, session: Session, name: str) -> Bot:
 def _author(services: Services, room: bytes, found: Message) -> Bot:
     state = services.replica.state
     account = state.accounts.named(found.user)
-    if account is None or account.id > found.id or (bot := state.bots.by_id.get(account.id)) is None:
+    if account is None or not found.is_by(account) or (bot := state.bots.by_id.get(account.id)) is None:
         raise Problem("bot_offline", "The bot that posted this was deleted.", cause="bot_deleted")
     _require_reader(services, bot, room)
     return bot

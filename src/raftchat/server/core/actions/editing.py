@@ -185,11 +185,7 @@ async def delete(services: Services, writer: Writer, room: bytes, message_id: in
 
 def is_author(services: Services, session: Session, found: Message) -> bool:
     """Whether the session's account provably posted the message."""
-    account = session.account
-    if "Guest" in found.members:
-        return False
-    # Before there was the account, others may have posted under its name.
-    return services.auth != "open" and account.name == found.user and found.id > account.id
+    return services.auth != "open" and found.is_by(session.account)
 
 
 def _not_author(services: Services, session: Session | None) -> Problem:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple, Protocol
 
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.messages.message import members_of
 from raftchat.chat.rooms.room import Room
 from raftchat.server.core.access.caller import Caller
@@ -33,6 +34,9 @@ class Message(NamedTuple):
     user: str
     members: dict[str, Any]
     text: str
+
+    def is_by(self, account: Account) -> bool:
+        return account.wrote(self.id, {**self.members, "User": self.user})
 
 
 async def find_room(

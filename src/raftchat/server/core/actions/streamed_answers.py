@@ -69,7 +69,7 @@ async def add_to_answer(
     """Add a piece, which may be empty. With `finish` it is the last. On return a majority has it. Raises Problem."""
     session = logged_in_bot(writer)
     found = await reach_message(services, writer, room, id)
-    if found.user != session.account.name or id < session.account.id:
+    if not found.is_by(session.account):
         raise Problem("not_author", "Only the bot that began an answer continues it.")
     if finish and key and found.members.get("Streaming") == ENDED and found.text.endswith(text):
         return  # A repeat.

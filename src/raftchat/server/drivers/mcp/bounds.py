@@ -47,6 +47,7 @@ _UNCHANGED = {
     "Urgent": FLAG,
     "NotUrgent": described(TEXT, "Why a critical alert has woken nobody."),
     "Confirm": described(FLAG, "It asks people to confirm it with the reaction ✅. You cannot do that for them."),
+    "NoAccount": described(FLAG, "The account that is now called User did not write it."),
     "Guest": described(FLAG, "It was posted without a login, so User proves nothing."),
     "Bot": described(FLAG, "A bot posted it."),
     "ByAssistant": described(FLAG, "An AI assistant posted it in the name of User."),

@@ -176,6 +176,10 @@ def _authorship_schemas() -> dict[str, Json]:
             "description": "A bot's account posted it. To avoid loops, a bot should not answer a message with `Bot` or"
             " `Hook`. Messages from before version 0.6.0 lack it.",
         },
+        "NoAccount": {
+            "type": "boolean",
+            "description": "The account that is now called `User` did not write it: the name was somebody else's.",
+        },
         "Guest": {
             "type": "boolean",
             "description": "It was posted without a login, in a team that had an administrator. `User` proves nothing.",

@@ -159,10 +159,7 @@ class Shapes:
 
     def account(self, served: Json) -> Account | None:
         """The account that posted the message, if its name proves that."""
-        account = self.services.replica.state.accounts.named(served["User"])
-        if account is None or account.name != served["User"] or account.id > served["ID"]:
-            return None
-        if "Hook" in served or "Guest" in served:
+        if (account := self.services.replica.state.accounts.author_of(served["ID"], served)) is None:
             return None
         # With `--auth open` names prove nothing. A bot must still know its own messages, or it would answer them.
         return account if self.services.auth != "open" or account.is_bot else None

@@ -141,8 +141,7 @@ def _author(services: Services, words: Catalog, message_id: int, fields: Fields)
     user: str = fields["User"]
     if "Hook" in fields:
         return words.t("{name} (bot)", name=user)
-    account = services.replica.state.accounts.named(user)
-    if "Guest" in fields or account is None or account.id > message_id:
+    if (account := services.replica.state.accounts.author_of(message_id, fields)) is None:
         return words.t("{name} (guest)", name=user)
     name = shown_name(services, words, account)
     return words.t("{name} (via assistant)", name=name) if "ByAssistant" in fields and not account.is_bot else name
