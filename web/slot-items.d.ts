@@ -14,6 +14,9 @@ export type Room = { topic?: string; archived?: boolean; openTasks?: number; dir
 /** `enter` and `leave` are called when it appears and disappears, and both when the account changes. */
 export type Page = { enter(): unknown; leave(): void; view(): unknown };
 
+/** A page of the settings that has several sections. frame/settings-navigation.js has its title and icon. */
+export type PageGroup = "preferences" | "team" | "users" | "rooms" | "features" | "integrations" | "deliveries";
+
 export type PageEntry = {
   /** Its address is #//NAME. */
   name: string;
@@ -21,6 +24,8 @@ export type PageEntry = {
   /** The settings whose navigation lists it, with that icon. */
   place?: "own" | "team";
   icon?: string;
+  /** It is a section of that page, and its address scrolls there. */
+  group?: PageGroup;
   needsAccount?: boolean;
   /** The navigation lists it only while this holds. */
   isListed?(): boolean;

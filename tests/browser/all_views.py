@@ -107,7 +107,7 @@ def arrive(walker: Walker, team: Team, user: str) -> None:
 
 def page_names(page: Page) -> list[str]:
     """Return all pages but those that need a link with a code."""
-    names = page.locator(".page.sheet").evaluate_all("all => all.map((page) => page.id.replace(/-page$/, ''))")
+    names = page.locator(":has(> .sheet-body)").evaluate_all("all => all.map(({ id }) => id.replace(/-page$/, ''))")
     return [name for name in names if name not in ("setup", "invite", "reset", "connect", "sign-on", "confirm-mail")]
 
 

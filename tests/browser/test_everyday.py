@@ -33,31 +33,18 @@ def test_settings_are_in_two_places(new_context, node):
     device(node, "root")("PUT", "/team/profile", Name="<b>Acme")
     page.click("#to-account")
     links = page.locator(".settings-nav a")
-    expect(links).to_have_text(
-        ["Profile", "Notifications", "Appearance", "Language", "Writing", "Account", "Two-step login"]
-    )
+    expect(links).to_have_text(["Profile", "Notifications", "Preferences", "Account", "Two-step login"])
     open_main_menu(page)
     page.get_by_role("menuitem", name="Team settings").click()
     expect(links).to_have_text(
-        [
-            "Team",
-            "Users",
-            "Permissions",
-            "Login rules",
-            "Groups",
-            "Bots",
-            "Assistants",
-            "Emoji",
-            "Calls",
-            "Link previews",
-            "Retention",
-            "Deleted rooms",
-            "Push services",
-            "Mail",
-            "Audit log",
-            "Cluster",
-        ]
+        ["Team", "Users", "Rooms", "Features", "Integrations", "Mail and pushes", "Audit log", "Cluster"]
     )
+    # A section keeps the address that it had as a page, and stays in view while those above it load.
+    open_page(page, "emoji")
+    expect(page.locator("#calls-url")).to_be_visible()
+    expect(page.locator("#links-allowed")).to_be_visible()
+    expect(page.locator("#add-emoji")).to_be_in_viewport()
+    expect(page.locator(".settings-nav [aria-current]")).to_have_text("Features")
     choose_settings(page, "Audit log")
     expect(page.locator("#audit li").first).to_contain_text("root named the team <b>Acme.")
     page.get_by_label("Find a name").fill("no such thing")

@@ -99,7 +99,7 @@ def test_it_works_behind_a_proxy_that_speaks_https_and_puts_a_prefix_before_it(
         expect(page.locator("#users th")).to_contain_text(["root"])
         choose_settings(page, "Cluster")
         expect(page.locator("#members li")).to_have_count(1)
-        choose_settings(page, "Retention")
+        choose_settings(page, "Rooms")
         page.click("#retention-remove")
         page.click("#confirm-yes")
         expect(page.locator("#retention-status")).to_have_text("The default now applies.")

@@ -50,7 +50,7 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     expect(page.locator("#members li")).to_have_count(1)
 
     # What an administrator changes there comes with the cookie, and is taken.
-    choose_settings(page, "Retention")
+    choose_settings(page, "Rooms")
     page.fill("#retention [name=MaxMessages]", "5")
     press(page.get_by_role("button", name="Preview"))
     expect(page.locator("#retention-goes")).to_contain_text("Nothing would be deleted now.")

@@ -46,7 +46,7 @@ export function mountAssistants(app) {
     load: async (draw) => new (await import("./consent-page.js")).ConsentPage(app, draw, request),
   });
   slots.pages.add({
-    name: "assistants", title: /* Translators: AI assistants. */ t("Assistants"), icon: "star", place: "team",
+    name: "assistants", title: /* Translators: AI assistants. */ t("Assistants"), place: "team", group: "integrations",
     load: async (draw) => new (await import("./team-page.js")).AssistantsPage(app, draw),
-  }, 55);
+  }, 52);
 }

@@ -20,7 +20,7 @@ export function mountBots(app) {
   slots.messageActions.add((room, message) => (store.account && !roomOf(store, room).archived ? bots.shortcuts(room, message) : []));
   slots.invitedOnly.add((user) => bots.isInvitedOnly(user));
   slots.pages.add({
-    name: "bots", title: t("Bots"), icon: "bot", place: "team", needsAccount: true,
+    name: "bots", title: t("Bots"), place: "team", group: "integrations", needsAccount: true,
     load: async (draw) => new (await import("./page.js")).BotsPage(app, draw),
   }, 50);
 }

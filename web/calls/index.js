@@ -80,7 +80,7 @@ export function mountCalls(app) {
     },
   });
   slots.pages.add({
-    name: "calls", title: t("Calls"), icon: "video", place: "team",
+    name: "calls", title: t("Calls"), place: "team", group: "features",
     load: async (draw) => new (await import("./page.js")).CallsPage(app, draw),
-  }, 70);
+  }, 40);
 }

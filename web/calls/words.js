@@ -15,7 +15,7 @@ const ENDS = {
   call_full: t("This call is full: at most eight people can take part. You can join when somebody leaves."),
   moved: t("You have left this call, because you joined one in another tab or on another device."),
   calls_off: t("An administrator has turned calls off."),
-  call_relay_missing: t("Calls must go through a TURN server, but none is set up. An administrator can add one under Team settings › Calls."),
+  call_relay_missing: t("Calls must go through a TURN server, but none is set up. An administrator can add one under Team settings › Features."),
   too_many_posts: t("You have joined calls too often. Try again in a moment."),
   lost: t("The call has ended, because this device was asleep, or could reach neither a server nor anybody in the call."),
   over: t("The call ended before you could join."),
@@ -43,11 +43,11 @@ export const TROUBLES = {
 
 /** @type {Record<string, string>} */
 const FAILURES = {
-  no_servers: t("Calls between different networks need STUN and TURN servers. An administrator can add them under Team settings › Calls."),
-  no_relay: t("Your networks allow no direct path, so the call needs a TURN server. An administrator can add one under Team settings › Calls."),
-  relay_unreachable: t("The team’s TURN server cannot be reached from your network. An administrator can check it under Team settings › Calls."),
-  relay_refused: t("The team’s TURN server has refused the call. An administrator must check its secret under Team settings › Calls."),
-  unreachable: t("A firewall may block calls. Try another network, or ask an administrator to check the servers under Team settings › Calls."),
+  no_servers: t("Calls between different networks need STUN and TURN servers. An administrator can add them under Team settings › Features."),
+  no_relay: t("Your networks allow no direct path, so the call needs a TURN server. An administrator can add one under Team settings › Features."),
+  relay_unreachable: t("The team’s TURN server cannot be reached from your network. An administrator can check it under Team settings › Features."),
+  relay_refused: t("The team’s TURN server has refused the call. An administrator must check its secret under Team settings › Features."),
+  unreachable: t("A firewall may block calls. Try another network, or ask an administrator to check the servers under Team settings › Features."),
 };
 
 /** Empty if the person has left by their own click. @param {{ code: string, detail?: string }} ended @param {string} name The other person of two. */

@@ -13,9 +13,9 @@ export function mountFactors(app) {
     load: async (draw) => new (await import("./page.js")).TwoStepPage(app, draw),
   }, 50);
   slots.pages.add({
-    name: "login-rules", title: t("Login rules"), icon: "lock", place: "team", needsAccount: true,
+    name: "login-rules", title: t("Login rules"), place: "team", group: "team", needsAccount: true,
     load: async (draw) => new (await import("./rule-page.js")).LoginRulesPage(app, draw),
-  }, 30);
+  }, 14);
   slots.userActions.add(({ User: user, SecondFactor }) => (!SecondFactor || user === app.store.account?.User ? null : {
     yes: t("Remove two-step login"),
     question: t("Remove the passkeys and the authenticator app of {user}?", { user }),

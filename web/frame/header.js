@@ -15,6 +15,7 @@ import { html, render } from "../ui/render.js";
 import { connectionReporter } from "./connection.js";
 import { roomIcon } from "./parts.js";
 import { badgeText, isOutOfReach, partnerOf, roomOf, titleOf, unreadText } from "./rooms.js";
+import { headOf } from "./settings-navigation.js";
 import { tabDrawer, urgentCount } from "./tab.js";
 
 const TICK_MS = 500;
@@ -49,7 +50,8 @@ export function mountHeader(app) {
     const hidden = store.shown !== "room" || isOutOfReach(store, store.room);
     const room = roomOf(store, store.room);
     const isLogin = store.shown === "account" && !store.account;
-    const title = isLogin ? t("Log in") : pageNamed(store.shown)?.title ?? titleOf(store, store.room);
+    const page = pageNamed(store.shown);
+    const title = isLogin ? t("Log in") : page ? (store.barred ? page : headOf(page)).title : titleOf(store, store.room);
     const partner = hidden ? "" : partnerOf(store, room);
     const members = memberCount();
     const view = html`

@@ -1,6 +1,5 @@
 // Which page is shown, the skip button, the notice, and the sidebar as a drawer on narrow screens.
 
-import { slots } from "../slots.js";
 import { t } from "../text/i18n.js";
 import { setOverlay } from "../ui/back.js";
 import { iconButton } from "../ui/controls.js";
@@ -42,7 +41,7 @@ export function mountShell({ store, find }) {
     find("app").classList.toggle("barred", store.barred);
     if (store.barred) close();
     find("skip").textContent = store.shown === "room" ? t("Skip to the message box") : t("Skip to the page");
-    for (const page of ["room", ...slots.pages.items.map(({ name }) => name)]) find(`${page}-page`).hidden = page !== store.shown;
+    find("room-page").hidden = store.shown !== "room";
   });
   return setDrawer;
 }

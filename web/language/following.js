@@ -36,7 +36,7 @@ export async function follow(app, isFirst, reports) {
   const served = await servedLanguage();
   if (!served || account !== store.account?.ID) return;
   if (reports && served !== (preferencesOf(store)?.BrowserLanguage || "en")) await chat.setSettings({ browserLanguage: served });
-  if (served === language || store.shown === "language" || !(await keepsLogin(app))) return;
+  if (served === language || store.shows("language") || !(await keepsLogin(app))) return;
   if (isFirst && mayReload(app) && isIdle(app)) {
     location.reload();
   } else if (offered !== `${account} ${served}`) {

@@ -29,7 +29,7 @@ export function mountLanguage(app) {
   });
   slots.loginLinks.add(html`<a href="#//language">${t("Language")}</a>`);
   slots.pages.add({
-    name: "language", title: t("Language"), icon: "globe", place: "own", isLink: true,
+    name: "language", title: t("Language"), place: "own", group: "preferences", isLink: true,
     load: async (draw) => new (await import("./language.js")).LanguagePage(app, draw),
   }, 31);
 }

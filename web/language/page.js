@@ -102,7 +102,7 @@ export class LanguagePage {
       <input type="radio" name="language" value=${tag} .checked=${tag === chosen} @change=${() => (this.#picked = tag)} />
       ${tag ? html`<bdi lang=${tag} translate="no">${nativeName(tag)}</bdi>` : t("Browser default")}</label>`;
     return form.view((/** @type {{ language: string }} */ values) => this.#save(values.language), html`
-      ${store.barred && html`<h2>${t("Language")}</h2>`}
+      <h2>${t("Language")}</h2>
       <p class="help">${this.#hint()}</p>
       <div role="radiogroup" aria-label=${t("Language")}>${["", ...tags].map(option)}</div>
       <div>${form.submitButton(t("Save"))}</div>

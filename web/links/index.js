@@ -59,7 +59,7 @@ export function mountLinks(app) {
       .catch((problem) => app.notice(sentences(t("Link previews are still off."), errorText(problem)))),
   });
   slots.pages.add({
-    name: "links", title: t("Link previews"), icon: "link", place: "team",
+    name: "links", title: t("Link previews"), place: "team", group: "features",
     load: async (draw) => new (await import("./page.js")).LinksPage(app, draw),
-  }, 70);
+  }, 42);
 }

@@ -21,7 +21,7 @@ export function mountMail(app) {
     load: async (draw) => new (await import("./confirm-page.js")).ConfirmMailPage(app, draw),
   });
   slots.pages.add({
-    name: "mail", title: t("Mail"), icon: "mail", place: "team",
+    name: "mail", title: t("Mail"), place: "team", group: "deliveries",
     load: async (draw) => new (await import("./team-page.js")).MailPage(app, draw),
-  }, 91);
+  }, 60);
 }

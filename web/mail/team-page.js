@@ -44,7 +44,7 @@ export class MailPage {
 
   async enter() {
     const [{ chat, store }, load] = [this.#app, ++this.#loads];
-    if (store.shown !== "mail") return;
+    if (!store.shows("mail")) return;
     try {
       const [mail, own] = await Promise.all([chat.mailSettings(), store.account && chat.myMail()]);
       if (load !== this.#loads) return;

@@ -23,7 +23,7 @@ export function mountMarks(app) {
   slots.slashCommands.add({ name: "/me", icon: "italic", note: t("Say what you are doing"), rewrite: asAction });
   slots.slashCommands.add({ name: "/shrug", icon: "smile", note: t("Add {emoticon}", { emoticon: withShrug("") }), rewrite: withShrug });
   slots.pages.add({
-    name: "writing", title: /* Translators: The page of settings for writing messages. */ t("Writing"), icon: "format", place: "own", needsAccount: true,
+    name: "writing", title: /* Translators: The page of settings for writing messages. */ t("Writing"), place: "own", group: "preferences", needsAccount: true,
     load: async (draw) => new (await import("./page.js")).WritingPage(app, draw),
   }, 35);
 }

@@ -13,7 +13,7 @@ export class WritingPage {
   constructor({ store, chat }, draw) {
     this.#chat = chat;
     this.#form = new Form("marks", draw);
-    store.on("composer", () => store.shown === "writing" && draw());
+    store.on("composer", () => store.shows("writing") && draw());
   }
 
   enter() {

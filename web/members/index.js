@@ -21,9 +21,9 @@ export function mountMembers(app) {
   });
   slots.memberRights.add((right) => switches[right]);
   slots.pages.add({
-    name: "permissions", title: t("Permissions"), icon: "check", place: "team",
+    name: "permissions", title: t("Permissions"), place: "team", group: "team",
     load: async (draw) => new (await import("./page.js")).PermissionsPage(app, draw),
-  }, 25);
+  }, 12);
   slots.pages.add({
     name: "my-invites", title: t("Invite links"), icon: "link", place: "own", isListed: () => memberMay(store, "Invites"),
     load: async (draw) => new (await import("./invites-page.js")).OwnInvitesPage(app, draw),

@@ -28,7 +28,7 @@ export class PermissionsPage {
     this.#chat = chat;
     this.#draw = draw;
     this.#form = new Form("permissions", draw);
-    store.on("member-rights", () => store.shown === "permissions" && this.enter());
+    store.on("member-rights", () => store.shows("permissions") && this.enter());
   }
 
   async enter() {

@@ -28,12 +28,12 @@ export class TeamPage {
     this.#profile = new Form("team-profile", draw);
     this.#access = new Form("team-access", draw);
     this.#fileTexts = new FileTextsProgress(chat, draw);
-    const save = (options) => chat.setTeamSettings(options).finally(() => store.shown === "team" && this.#fileTexts.enter());
+    const save = (options) => chat.setTeamSettings(options).finally(() => store.shows("team") && this.#fileTexts.enter());
     this.#switches = new SwitchSections(TEAM_SWITCHES, { load: () => chat.teamSettings(), save }, draw);
     this.#rooms = new DefaultRooms(app, draw);
     this.#list = new InviteList(app, draw, "team");
     store.on("team", draw);
-    store.on("team", () => store.shown === "team" && this.#switches.enter());
+    store.on("team", () => store.shows("team") && this.#switches.enter());
   }
 
   enter() {

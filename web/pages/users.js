@@ -111,7 +111,7 @@ export class UsersPage {
       name: "user-sessions",
       view: () => [this.#sessionsDialog.heading(t("Logins and tokens of {user}", { user: this.#sessions.user })), this.#sessions.view()],
     });
-    app.store.on("grants", () => app.store.shown === "users" && this.#load());
+    app.store.on("grants", () => app.store.shows("users") && this.#load());
     this.#adding = new FormDialog({
       name: "add-user",
       title: t("Add a user"),

@@ -88,9 +88,9 @@ export function mountPush(app) {
     load: async (draw) => new (await import("./settings-page.js")).NotificationsPage(app, draw, { device, quiet, turnOn, turnOff }),
   }, 20);
   slots.pages.add({
-    name: "pushes", title: t("Push services"), icon: "bell", place: "team", needsAccount: true,
+    name: "pushes", title: t("Push services"), place: "team", group: "deliveries", needsAccount: true,
     load: async (draw) => new (await import("./admin-page.js")).PushesPage(app, draw),
-  }, 90);
+  }, 62);
 }
 
 /** @param {App} app @param {Device} device */

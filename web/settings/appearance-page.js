@@ -47,7 +47,7 @@ export class AppearancePage {
       this.#store.changed("rooms");
     };
     return html`
-      <p class="help">${t("These settings apply only to this browser.")}</p>
+      <p class="help">${t("These three settings apply only to this browser.")}</p>
       ${this.#choice("theme", t("Theme"), { system: t("System default"), light: tc("theme", "Light"), dark: tc("theme", "Dark") }, chosenTheme(), chooseTheme)}
       ${this.#choice("order", t("Order of rooms"), { name: t("By name"), activity: t("By activity") }, read("rooms.order", "name"), sort)}
       <section>

@@ -49,7 +49,7 @@ export class EmojiPage {
 
   async #readOwn() {
     const { store, chat } = this.#app;
-    if (store.shown !== this.#name) return;
+    if (!store.shows(this.#name)) return;
     this.#revision = teamLists.revision;
     try {
       this.#own = memberMay(store, /* untranslated */ "Emoji") ? (await chat.myRights()).OwnEmoji : [];
@@ -103,7 +103,7 @@ export class EmojiPage {
 
   view() {
     const { store } = this.#app;
-    if (store.shown !== this.#name) return null;
+    if (!store.shows(this.#name)) return null;
     if (!mayAdminister(store) && !memberMay(store, /* untranslated */ "Emoji")) return refusalView(this.#name, { code: store.account ? "admin_only" : "login_required" });
     const found = [...teamLists.emoji.keys()].filter((name) => searchKey(name).includes(searchKey(this.#query.trim())));
     const search = (/** @type {string} */ text) => {

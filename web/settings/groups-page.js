@@ -35,7 +35,7 @@ export class GroupsPage {
   constructor(app, draw) {
     this.#app = app;
     this.#list = new Form("groups", draw);
-    app.store.on("people", () => app.store.shown === "groups" && draw());
+    app.store.on("people", () => app.store.shows("groups") && draw());
   }
 
   enter() {
@@ -98,7 +98,7 @@ export class GroupsPage {
 
   view() {
     const { store } = this.#app;
-    if (store.shown !== "groups") return null;
+    if (!store.shows("groups")) return null;
     if (!store.account || !mayAdminister(store)) return refusalView("groups", { code: store.account ? "admin_only" : "login_required" });
     const row = (/** @type {[string, string[]]} */ [name, users]) => html`<li>
       <div><bdi class="label">@${name}</bdi><small>${summary(users)}</small></div>

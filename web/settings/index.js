@@ -13,36 +13,36 @@ export function mountSettings(app) {
     load: async (draw) => new (await import("./profile-page.js")).ProfilePage(app, draw),
   }, 10);
   slots.pages.add({
-    name: "appearance", title: t("Appearance"), icon: "eye", place: "own",
+    name: "appearance", title: t("Appearance"), place: "own", group: "preferences",
     load: async (draw) => new (await import("./appearance-page.js")).AppearancePage(app, draw),
   }, 30);
 
   slots.pages.add({
-    name: "team", title: t("Team"), icon: "gear", place: "team", preloads: true,
+    name: "team", title: t("Team"), place: "team", group: "team", preloads: true,
     load: async (draw) => new (await import("../pages/team.js")).TeamPage(app, draw),
   }, 10);
   slots.pages.add({
-    name: "users", title: t("Users"), icon: "users", place: "team",
+    name: "users", title: t("Users"), place: "team", group: "users",
     load: async (draw) => new (await import("../pages/users.js")).UsersPage(app, draw),
   }, 20);
   slots.pages.add({
-    name: "groups", title: t("Groups"), icon: "at", place: "team", needsAccount: true,
+    name: "groups", title: t("Groups"), place: "team", group: "users", needsAccount: true,
     load: async (draw) => new (await import("./groups-page.js")).GroupsPage(app, draw),
-  }, 40);
+  }, 22);
   const emojiPage = (/** @type {string} */ name) => ({
     name, title: t("Emoji"), icon: "smile",
     load: async (/** @type {() => void} */ draw) => new (await import("./emoji-page.js")).EmojiPage(app, draw, name),
   });
-  slots.pages.add({ ...emojiPage("emoji"), place: "team" }, 60);
+  slots.pages.add({ ...emojiPage("emoji"), place: "team", group: "features" }, 44);
   slots.pages.add({ ...emojiPage("my-emoji"), place: "own", isListed: () => memberMay(app.store, "Emoji") }, 60);
   slots.pages.add({
-    name: "retention", title: /* Translators: The settings for how long messages are kept. */ t("Retention"), icon: "archive", place: "team",
+    name: "retention", title: /* Translators: The settings for how long messages are kept. */ t("Retention"), place: "team", group: "rooms",
     load: async (draw) => new (await import("./retention-page.js")).RetentionPage(app, draw),
-  }, 80);
+  }, 34);
   slots.pages.add({
-    name: "trash", title: t("Deleted rooms"), icon: "trash", place: "team",
+    name: "trash", title: t("Deleted rooms"), place: "team", group: "rooms",
     load: async (draw) => new (await import("./trash-page.js")).TrashPage(app, draw),
-  }, 85);
+  }, 32);
   slots.pages.add({
     name: "audit", title: t("Audit log"), icon: "file", place: "team",
     load: async (draw) => new (await import("./audit-page.js")).AuditPage(app, draw),

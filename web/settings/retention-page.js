@@ -52,7 +52,7 @@ export class RetentionPage {
   }
 
   view() {
-    if (this.#store.shown !== "retention") return null;
+    if (!this.#store.shows("retention")) return null;
     if (this.#problem && isRefusal(this.#problem)) return refusalView("retention", this.#problem);
     return html`
       <p class="status-line bad" role="status">${this.#problem && errorText(this.#problem)}</p>

@@ -116,6 +116,12 @@ export class Store {
     return slots.pages.items.find((page) => page.isForced?.())?.name ?? (this.barred ? "account" : this.page);
   }
 
+  // Whether that page is shown, or is a section of the page that is.
+  shows(name) {
+    const group = pageNamed(name)?.group;
+    return name === this.shown || (Boolean(group) && group === pageNamed(this.shown)?.group);
+  }
+
   // login, connecting, live, waiting (open, but the node cannot post), closed
   get state() {
     if (this.connection.name === "login") return "login";

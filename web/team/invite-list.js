@@ -47,7 +47,7 @@ export class InviteList {
     this.#form = new Form(page === "team" ? "invites" : page, draw);
     const reload = () => {
       this.#form.reset();
-      if (store.shown === page) this.enter();
+      if (store.shows(page)) this.enter();
     };
     for (const topic of ["invites", "member-rights"]) store.on(topic, reload);
   }

@@ -54,7 +54,7 @@ const ERRORS = {
   room_not_found: t("This room does not exist, or you do not have access to it."),
   room_is_person: t("This name means a person. Write a direct message, or choose another name for the room."),
   room_private: t("This is a private room, and you are not in it."),
-  room_in_trash: t("This room was deleted. An administrator can restore it, or free its name, under Team settings › Deleted rooms."),
+  room_in_trash: t("This room was deleted. An administrator can restore it, or free its name, under Team settings › Rooms."),
   file_not_found: t("This file was removed."),
   file_gone: t("This file is lost: no server has it."),
   file_unknown: t("The upload has expired. Try again to repeat it."),

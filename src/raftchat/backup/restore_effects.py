@@ -45,7 +45,7 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
     if bots := len(state.bot_endpoints):
         yield f"turned off: requests to bots ({bots}); after their new tokens, run `raft-chat hook outgoing --on`"
     if state.push.is_on and state.push.key:
-        yield "turned off: pushes; turn them on in the web client, under Team settings › Push services"
+        yield "turned off: pushes; turn them on in the web client, under Team settings › Mail and pushes"
     if state.mail_settings.is_on:
         yield "turned off: mail; turn it on with `raft-chat mail set --on`, which asks for the mail server's password"
     if (calls := state.built_in_calls.settings).relays:

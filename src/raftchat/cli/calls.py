@@ -112,7 +112,7 @@ def set_calls(
         settings = _put(url, change)
     _show(settings)
     if servers or secret_file or username or password_file:
-        output.say("Check the servers in the web client, under Team settings › Calls.", err=True)
+        output.say("Check the servers in the web client, under Team settings › Features.", err=True)
 
 
 def _read_secret(path: str | None) -> str:

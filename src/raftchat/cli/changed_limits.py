@@ -84,6 +84,6 @@ def _in_force(
         raise NodeFailed(
             CANNOT_START,
             f"the new {named} would remove {lost} messages for good. Start the node as before. "
-            "If that loss is meant, then set the limit under Team settings › Retention, or by PUT /retention",
+            "If that loss is meant, then set the limit under Team settings › Rooms, or by PUT /retention",
         )
     return tuple((field, getattr(present, field)) for field in flags)

@@ -167,10 +167,10 @@ def _failed_calls(facts: Facts) -> Iterator[HealthHint]:
     if not settings.relays:
         why = "A STUN server is set, but no TURN server" if settings.servers else "No STUN or TURN server is set"
         why += ", and some networks allow no direct connection."
-        remedy = "Install a TURN server, such as coturn, and enter it under Team settings › Calls."
+        remedy = "Install a TURN server, such as coturn, and enter it under Team settings › Features."
     elif facts.has_turn_secret:
         why = "A TURN server may be down or have another secret, or their network blocks it."
-        remedy = "Run the check under Team settings › Calls, if possible from their network."
+        remedy = "Run the check under Team settings › Features, if possible from their network."
     else:  # `calls_lack_relay` explains it.
         return
     yield HealthHint(

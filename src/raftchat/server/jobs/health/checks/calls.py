@@ -18,7 +18,7 @@ def _secret(facts: Facts) -> Iterator[Finding]:
             "calls_lack_relay",
             0,
             f"The secret of the TURN servers is missing, {effect}. Backups and exports do not have it.",
-            f"Give {secret} again under Team settings › Calls, or with "
+            f"Give {secret} again under Team settings › Features, or with "
             f"`{settings.secret_command}`. To do without the servers, run "
             "`raft-chat calls set --no-servers --no-relay-only`.",
         )

@@ -40,7 +40,7 @@ def _pushes(facts: Facts) -> Iterator[Finding]:
             0,
             f"Pushes fail: {listed(failing)}",
             "Check that all nodes can reach that address, through `--outgoing-proxy` if need be. "
-            "Team settings › Push services shows each service. This ends with the next push that arrives.",
+            "Team settings › Mail and pushes shows each service. This ends with the next push that arrives.",
         )
 
 
@@ -62,8 +62,8 @@ def _mail(facts: Facts) -> Iterator[Finding]:
             "mail_failing",
             0,
             f"Mail is not sent. {why.rstrip('.')}.",
-            "Check the server under Team settings › Mail, or with `raft-chat mail status`. Every voting node must "
-            "reach it. This ends with the next mail that it takes, such as that of `raft-chat mail test`.",
+            "Check the server under Team settings › Mail and pushes, or with `raft-chat mail status`. Every voting "
+            "node must reach it. This ends with the next mail that it takes, such as that of `raft-chat mail test`.",
         )
 
 
@@ -76,9 +76,10 @@ def _suspended_mail(facts: Facts) -> Iterator[Finding]:
             0,
             f"Mail is suspended since the reset of {owner.name if owner else 'a deleted account'}'s password, because"
             " an intruder may have set it up with that account.",
-            "Check the server and the address of links under Team settings › Mail, or with `raft-chat mail status`. If "
-            f"both are yours, run `raft-chat user confirm {GrantKind.MAIL_SERVER}-{MAIL_SERVER_ID}`, and what waits is "
-            "sent. If not, correct them before you turn mail on, or run `raft-chat mail remove`.",
+            "Check the server and the address of links under Team settings › Mail and pushes, or with "
+            "`raft-chat mail status`. If both are yours, run "
+            f"`raft-chat user confirm {GrantKind.MAIL_SERVER}-{MAIL_SERVER_ID}`, and what waits is sent. If not, "
+            "correct them before you turn mail on, or run `raft-chat mail remove`.",
         )
 
 
@@ -129,7 +130,7 @@ def _still_off(facts: Facts) -> Iterator[tuple[str, str]]:
     if "hooks" in features and (hooks.by_id or state.bot_endpoints) and hooks.epoch != facts.status.epoch:
         yield "hooks", "run `raft-chat hook outgoing --on`, which also starts incoming hooks"
     if "pushes" in features:
-        yield "pushes", "turn pushes on under Team settings › Push services"
+        yield "pushes", "turn pushes on under Team settings › Mail and pushes"
     if "mail" in features:
         yield "mail", "run `raft-chat mail set --on`, which asks for the mail server's password"
     if "link previews" in features:

@@ -16,7 +16,7 @@ _HYSTERESIS = 1.2
 
 def _disk(facts: Facts, member: Member) -> Iterator[Finding]:
     config, disk = facts.config, member.disk
-    remedy = "Enlarge the disk, delete old backups on it, or keep less history (Team settings › Retention)."
+    remedy = "Enlarge the disk, delete old backups on it, or keep less history (Team settings › Rooms)."
     if disk is not None and disk.lacks_inodes:
         remedy = "Delete small files on it, such as old backups. `du --inodes -x / | sort -n | tail` finds them."
     elif disk is not None and disk.size_bytes and not disk.free_bytes:
