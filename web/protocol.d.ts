@@ -204,6 +204,7 @@ export type Answers = {
     "rooms/{}/members/{}": RoomMember;
     "rooms/{}/messages/{}": Message;
     "rooms/{}/messages/{}/missing": MissingPeople;
+    "rooms/{}/messages/{}/moved": MovedMessage;
     "rooms/{}/messages/{}/urgent": UrgentAddressee[];
     "rooms/{}/note": Note;
     "rooms/{}/people": RoomPeople;
@@ -324,6 +325,7 @@ export type Answers = {
     "rooms/{}/hooks/{}/retry": null;
     "rooms/{}/messages/{}/clicks": null;
     "rooms/{}/messages/{}/missing/remind": Reminded;
+    "rooms/{}/messages/{}/move": MovedMessage;
     "rooms/{}/polls": PostedPoll;
     "rooms/{}/reminders": {
       ID: number;
@@ -776,6 +778,7 @@ export type DeletedFrame = {
 
 export type DeletedMessage = {
   ID: number;
+  Moved?: boolean;
 };
 
 export type Delivery = {
@@ -1515,6 +1518,10 @@ export type Message = {
   Assistant?: {
     Context: string;
   };
+  Moved?: {
+    PostedAt: string;
+    ID?: number;
+  };
   ByAssistant?: boolean;
   Bot?: boolean;
   NoAccount?: boolean;
@@ -1544,6 +1551,13 @@ export type MissingPeople = {
   Asked: number;
   Missing: string[];
   RemindedAt?: string;
+};
+
+export type MovedMessage = {
+  RoomName: string;
+  ID: number;
+  Thread: number;
+  Left: number;
 };
 
 export type MyFactors = {

@@ -1288,6 +1288,46 @@ export class PlainCalls {
   }): Promise<api.Answers["GET"]["rooms/{}/messages/{}/missing"]>;
 
   /**
+   * Move a message with its replies to another room or thread. `POST /rooms/{room}/messages/{id}/move`
+   *
+   * For its author, the room's owners and administrators, if they can read it and may write at the target. Nothing
+   * moves into or out of a direct room. Each message gets a new ID and `Moved`, and keeps its author, files,
+   * reactions, pin, saved marks and followers. Nobody is notified, and no hook or bot is called. A later reply to
+   * an old ID is posted at the new place. Repeating the request is safe. It counts for `--post-rate`.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  move(room: string, id: number, options?: {
+    /** The room to move it to. The default is its own. */
+    toRoom?: string | null;
+    /** A message in that room, whose thread it joins. Without it, it becomes a first message. */
+    replyTo?: number | null;
+    /** Agrees that people can read it who could not before. Without it: 409 `move_shows_more`. */
+    showToMore?: boolean;
+  }): Promise<api.Answers["POST"]["rooms/{}/messages/{}/move"]>;
+  /**
+   * Move a message with its replies to another room or thread. `POST /rooms/{room}/messages/{id}/move`
+   *
+   * For its author, the room's owners and administrators, if they can read it and may write at the target. Nothing
+   * moves into or out of a direct room. Each message gets a new ID and `Moved`, and keeps its author, files,
+   * reactions, pin, saved marks and followers. Nobody is notified, and no hook or bot is called. A later reply to
+   * an old ID is posted at the new place. Repeating the request is safe. It counts for `--post-rate`.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  move(options: {
+    room: string;
+    /** The message's ID. */
+    id: number;
+    /** The room to move it to. The default is its own. */
+    toRoom?: string | null;
+    /** A message in that room, whose thread it joins. Without it, it becomes a first message. */
+    replyTo?: number | null;
+    /** Agrees that people can read it who could not before. Without it: 409 `move_shows_more`. */
+    showToMore?: boolean;
+  }): Promise<api.Answers["POST"]["rooms/{}/messages/{}/move"]>;
+
+  /**
    * Let all nodes keep all files again. `POST /team/bucket/move-out`
    *
    * For administrators. The nodes fetch the files in the background. A cluster that only reads the bucket may do
@@ -1296,6 +1336,27 @@ export class PlainCalls {
   moveOutOfBucket(options?: {
     force?: boolean;
   }): Promise<api.Answers["POST"]["team/bucket/move-out"]>;
+
+  /**
+   * Where a moved message is now. `GET /rooms/{room}/messages/{id}/moved`
+   *
+   * 404 if it was not moved, is gone, or is in a room that the caller cannot read.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  moved(room: string, id: number): Promise<api.Answers["GET"]["rooms/{}/messages/{}/moved"]>;
+  /**
+   * Where a moved message is now. `GET /rooms/{room}/messages/{id}/moved`
+   *
+   * 404 if it was not moved, is gone, or is in a room that the caller cannot read.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  moved(options: {
+    room: string;
+    /** The message's ID. */
+    id: number;
+  }): Promise<api.Answers["GET"]["rooms/{}/messages/{}/moved"]>;
 
   /** Your mail address and settings. `GET /me/mail` */
   myMail(): Promise<api.Answers["GET"]["me/mail"]>;

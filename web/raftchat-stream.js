@@ -361,8 +361,9 @@ export class Stream {
       this.#position = frame.Post.ID;
       this.#tell("message", frame.RoomName, frame.Post);
     } else if (frame.Edited || frame.Deleted) {
-      if (this.#position !== null && frame.Index <= this.#position) return;
-      this.#position = frame.Index;
+      // A move's deletion shares its index with the frame before it.
+      if (this.#position !== null && frame.Index <= this.#position && !frame.Deleted?.Moved) return;
+      this.#position = Math.max(this.#position ?? 0, frame.Index);
       if (frame.Edited) this.#tell("edited", frame.RoomName, frame.Edited);
       else this.#tell("deleted", frame.RoomName, frame.Deleted.ID);
     } else if (frame.Changed) {

@@ -179,12 +179,30 @@ def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequen
         return
     for index in doubtful:
         (post,) = source.entries(index, index)
+        if post.kind == KIND_POST and (version := principals.copied_version(post)):
+            _advance_rightful(state, source, index - 1)
+            _apply_copy(state, source, post, version)
+            continue
         refusal = principals.refusal(state, post)
         if refusal or is_missing_in_closed_team(state, post.key):
             _advance_rightful(state, source, index - 1)
             if refusal := refusal or principals.missing_room(state, post):
                 _refuse_post(state, source, post, refusal)
     _advance_rightful(state, source, last_index)
+
+
+def _apply_copy(state: ChatState, source: Source, post: Entry, version: int) -> None:
+    """Apply the copy of a moved message. Its principal never passes the cache, so it comes alone."""
+    state.table.index = post.index
+    if (moved := state.moves.judge(state, post, version)) is None:
+        _refuse_post(state, source, post, "message_not_found")
+        return
+    apply_runs(state, post.index, source.scan(post.index, post.index))
+    state.commands += 1  # The fast path has cached which messages can be answered.
+    try:
+        state.moves.apply(state, moved)
+    except Exception as error:
+        blame_entry(KIND_POST, post.index, error)
 
 
 def _is_doubtful(state: ChatState, run: Run) -> bool:

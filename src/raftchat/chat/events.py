@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container
+from collections.abc import Callable, Container, Mapping
 from typing import Any, Literal, NamedTuple
 
 from msgspec import Struct, field
@@ -29,11 +29,46 @@ class ReadersChanged(NamedTuple):
 
 
 class MessageDeleted(NamedTuple):
-    """Somebody deleted it, or a restore found it missing."""
+    """Somebody deleted or moved it, or a restore found it missing."""
 
     key: bytes
     id: int
     entry_index: int
+
+
+class MessageMoved(NamedTuple):
+    """A copy takes a message's place (`moves/moves.py`). `MessageDeleted` follows for the original, so a part that
+    handles that event must carry its data over here, or declare that it is unaffected.
+
+    A copy causes neither `RichPost` nor `Replied`: it is no news.
+    """
+
+    key: bytes
+    id: int
+    thread: int
+    """The first message of the original's thread, which may be the original."""
+    is_with_thread: bool
+    """Whether that whole thread moves."""
+    target_thread: int
+    """The first message of the copy's thread, which may be the copy."""
+    fields: Mapping[str, Any]
+    """Of the copy."""
+    entry: Entry
+    unread_by: Container[int] = ()
+    """The accounts for which the copy is unread."""
+
+    @property
+    def target(self) -> bytes:
+        return self.entry.key
+
+    @property
+    def copy(self) -> int:
+        return self.entry.index
+
+    @property
+    def is_reply(self) -> bool:
+        """Whether the copy is a reply."""
+        return self.target_thread != self.copy
 
 
 class MessageEdited(NamedTuple):

@@ -67,3 +67,8 @@ class Space(IntEnum):
     LINE = 106
     PEOPLE_OF_LINE = 107
     LINES_OF_ROOM = 108
+
+    REDIRECT = 109
+    ORIGINALS_OF_COPY = 110
+    UNREAD_COPIES = 111
+    COPY_UNREAD_BY = 112

@@ -25,7 +25,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import IN_STEPS, OF_EVERY_PART, Exported, MessageDeleted
+from raftchat.chat.events import IN_STEPS, OF_EVERY_PART, Exported, MessageDeleted, MessageMoved
 from raftchat.chat.journal import Journal
 from raftchat.chat.salvage import SalvageSource
 from raftchat.config import FEATURE_LEVEL_OLDEST
@@ -108,6 +108,8 @@ class Part:
                 raise TypeError(f"{cls.__name__} must either handle {event.__name__} or name it in unaffected_by")
         if MessageDeleted in cls.handlers and cls.messages is Part.messages:
             raise TypeError(f"{cls.__name__} handles MessageDeleted, so it must list its messages")
+        if MessageDeleted in cls.handlers and (MessageMoved in cls.handlers) == (MessageMoved in cls.unaffected_by):
+            raise TypeError(f"{cls.__name__} must either handle MessageMoved or name it in unaffected_by")
 
     def __init__(self, journal: Journal) -> None:
         self._journal = journal

@@ -45,6 +45,8 @@ class Kind(IntEnum):
     ACCOUNT = 4
     """An account that may read the room, logged in or not, as for a scheduled message."""
     HOOK = 5
+    MOVE = 6
+    """An order to move messages. The ID is the entry whose text the copy repeats. `moves/moves.py` judges it."""
 
 
 def encode(kind: Kind, id: int = 0) -> bytes:
@@ -76,6 +78,16 @@ def hook_of(entry: Entry) -> int:
     """Return the ID of the incoming hook by whose right the entry was written, or 0."""
     id, kind = divmod(in_meta(entry.meta), 1 << _KIND_BITS)
     return id if kind == Kind.HOOK else 0
+
+
+def copied_version(entry: Entry) -> int:
+    """Return the entry whose text a moved message's copy repeats, or 0 for any other entry."""
+    id, kind = divmod(in_meta(entry.meta), 1 << _KIND_BITS)
+    return id if kind == Kind.MOVE else 0
+
+
+def is_of_copy(principal: int) -> bool:
+    return principal % (1 << _KIND_BITS) == Kind.MOVE
 
 
 def refusal(state: ChatState, entry: Entry) -> str | None:
@@ -145,7 +157,7 @@ def _judge(state: ChatState, principal: int, key: bytes, time_ms: int) -> _Verdi
                 return "account_disabled"
             return _hidden(state, account, key) or (account.until_ms or inf, not account.is_external)
         case Kind.HOOK:
-            return _hook_refusal(state, id, key) or (inf, False)
+            return hook_refusal(state, id, key) or (inf, False)
     return "token_invalid"  # An unknown kind is refused, since a malformed post must not halt a node.
 
 
@@ -184,7 +196,7 @@ def _has_new_accounts_name(state: ChatState, unknown_from: int, post: Entry) -> 
     return any(account.name == user for account in state.accounts.newer_than(unknown_from - 1))
 
 
-def _hook_refusal(state: ChatState, id: int, key: bytes) -> str | None:
+def hook_refusal(state: ChatState, id: int, key: bytes) -> str | None:
     if (hook := state.hooks.by_id.get(id)) is None:
         return "hook_not_found"
     if key in state.trash.rooms:

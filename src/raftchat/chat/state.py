@@ -76,6 +76,7 @@ from raftchat.chat.messages.orphans import Orphans
 from raftchat.chat.messages.saved import Saved
 from raftchat.chat.migrations import old_limits, old_snapshots, rules
 from raftchat.chat.migrations.steps import Migrations
+from raftchat.chat.moves.moves import Moves
 from raftchat.chat.part import Handle, Part, TablePart
 from raftchat.chat.principals import ValidPrincipals
 from raftchat.chat.retention.policies import Policies
@@ -206,6 +207,7 @@ class ChatState:
     mail_threads: MailThreads
     file_texts: FileTexts
     lines: Lines
+    moves: Moves
     migrations: Migrations
 
     def __init__(self) -> None:

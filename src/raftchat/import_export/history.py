@@ -161,6 +161,7 @@ class History:
         id = self._log.last_index + 1
         members["Guest"], members["Call"] = message.guest, message.call
         members["Bot"], members["ByAssistant"] = message.bot, message.by_assistant
+        members["Moved"] = {"PostedAt": rfc3339(message.written_ms).decode()} if message.written_ms else None
         members["Urgent"], members["NotUrgent"] = message.urgent, message.not_urgent
         members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
         if poll := self._poll(key, message):

@@ -60,6 +60,7 @@ _READ_HERE = frozenset(
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
         *("Private", "LinkPreview", "Poll", "Confirm", "Urgent", "NotUrgent", "ByAssistant", "Bot", "BuiltInCall"),
         "NoAccount",
+        "Moved",
         *bot_members.NAMES,
     )
 )
@@ -269,6 +270,7 @@ def _message(room: str, post: Fields, number: int) -> Message:
     message.links = own_links(message.text)
     message.reply_to, message.thread = str(post.get("ReplyTo") or ""), str(post.get("Thread") or "")
     message.edited_ms = _ms(post["EditedAt"]) if post.get("EditedAt") else 0
+    message.written_ms = _ms(post["Moved"]["PostedAt"]) if post.get("Moved") else 0
     message.pinned = bool(post.get("Pinned"))
     message.guest = bool(post.get("Guest"))
     message.bot, message.by_assistant = bool(post.get("Bot")), bool(post.get("ByAssistant"))

@@ -220,6 +220,8 @@ class Message:
     bot: bool = False
     """A bot's account wrote it."""
     by_assistant: bool = False
+    written_ms: int = 0
+    """When it was written, if it has been moved since."""
     urgent: bool = False
     """It keeps that mark, and rings nobody."""
     not_urgent: str = ""

@@ -13,6 +13,7 @@ from typing import Any
 
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_POST
+from raftchat.chat.principals import is_of_copy
 from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.config import Config
 from raftchat.datadir.segment_files import INDEX_MAX
@@ -492,5 +493,6 @@ class _RecordingSource:
             self._noted = True
             self.post_bytes = sum(run.bytes for run in runs if run.kind == KIND_POST)
             self.erasing = sum(len(run.indexes) for run in runs if may_erase(run.kind))
+            self.erasing += sum(is_of_copy(each) for run in runs for each in run.principals)  # It deletes its original.
             self.memberships = sorted(index for run in runs if run.kind == KIND_MEMBERSHIP for index in run.indexes)
         return runs

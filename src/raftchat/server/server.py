@@ -70,6 +70,7 @@ from raftchat.server.jobs.file_texts import FileTextJob
 from raftchat.server.jobs.health.watch import HealthWatch
 from raftchat.server.jobs.link_previews import LatePreviews
 from raftchat.server.jobs.mail.mails import Mails
+from raftchat.server.jobs.moving import Moving
 from raftchat.server.jobs.outage.alarm import Alarm
 from raftchat.server.jobs.outage.ping import Pinging
 from raftchat.server.jobs.outgoing.hooks import OutgoingHooks
@@ -101,6 +102,7 @@ class _Job(Protocol):
 
 _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     Purging: "deleting an account's messages",
+    Moving: "moving messages",
     Refreshing: "renewing sign-ons",
     HealthWatch: "checking the cluster's health",
     Alarm: "watching for outages",
@@ -128,6 +130,7 @@ _SENDING = "sending hooks, pushes and mails"
 _COPYING = "keeping files in the bucket"
 _WRITING_UNASKED = (
     Purging,
+    Moving,
     Refreshing,
     HealthWatch,
     AccountDuties,

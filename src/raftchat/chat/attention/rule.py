@@ -133,6 +133,8 @@ def is_read(state: ChatState, account: int, key: bytes, message_id: int, fields:
     """Whether the account has seen a message, in its room, its thread or the inbox."""
     if "ThreadOnly" in fields:
         return message_id <= thread_read_id(state, account, key, fields.get("Thread", 0))
+    if "Moved" in fields and not state.moves.rows.is_unread(account, key, message_id):
+        return True
     seen_in_thread = "Thread" in fields and message_id <= state.threads.place(account, key, fields["Thread"]).read_id
     return seen_in_thread or message_id <= room_done_id(state, account, key)
 
@@ -146,6 +148,8 @@ def should_ring(
     state: ChatState, keywords: Keywords, account: Account, key: bytes, message_id: int, fields: Fields, time_ms: int
 ) -> Reason | None:
     """Why a notification of this message is right at that time; None if it is not. Urgent rings are apart from it."""
+    if "Moved" in fields:
+        return None
     reason = reason_for(state, keywords, account, key, message_id, fields)
     if reason is None or is_read(state, account.id, key, message_id, fields) or is_quiet(state, account.id, time_ms):
         return None

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from raftchat.chat.accounts.accounts import WITHOUT_ACCOUNT
+from raftchat.chat.attention.rule import room_read_id
 from raftchat.chat.attention.thread_rows import NO_PLACE, Place, Thread, ThreadRows, bound_ahead
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.dead_rows import DeadRows
@@ -21,6 +22,7 @@ from raftchat.chat.events import (
     MessageDeleted,
     MessageExported,
     MessageImported,
+    MessageMoved,
     MessagesRemoved,
     ReadersChanged,
     Restored,
@@ -224,6 +226,32 @@ class Threads(TablePart, ThreadRows):
         if min(old.read_id, thread.last_shared) != min(place.read_id, thread.last_shared):
             self._journal.note(RecordChanged(key, account))  # The room has another number of unread messages.
 
+    @on(MessageMoved)
+    def _carry(self, state: ChatState, moved: MessageMoved) -> None:
+        """Take people's choices along. Whoever had read the original has read the copy."""
+        key, root, copy = moved.target, moved.target_thread, moved.copy
+        old = self.get(moved.key, moved.thread) if moved.is_with_thread else None
+        if old is None and not moved.is_reply:
+            return
+        thread = self.get(key, root) or Thread(is_begun=old is not None and old.is_begun and not moved.is_reply)
+        before, since = self.places(key, root), max(root, copy - 1)
+        choices = dict.fromkeys(_people_of_reply(state, key, copy, moved.fields)[1], True) if moved.is_reply else {}
+        if old is not None:
+            choices |= {each: at.following for each, at in self.places(moved.key, moved.thread).items() if at.since}
+        places = before | {
+            account: Place(following, since, place.read_id)
+            for account, following in choices.items()
+            if not (place := before.get(account, NO_PLACE)).since and _may_follow(state, account, key)
+        }
+        if moved.is_reply:
+            for account, place in places.items():
+                if account not in moved.unread_by and _has_read_all(state, account, key, thread, place):
+                    places[account] = place._replace(read_id=copy)
+            last = {"last_quiet" if "ThreadOnly" in moved.fields else "last_shared": copy}
+            thread = thread._replace(last_reply=copy, **last)
+        self._store(key, root, thread, {each: place for each, place in places.items() if place != before.get(each)})
+        self._journal.note(PlacesChanged(key, root, None))
+
     @on(Left)
     def _leave_threads(self, state: ChatState, left: Left) -> None:
         key, account = left
@@ -315,6 +343,13 @@ def _with_earlier_replies(state: ChatState, key: bytes, root: int, thread: Threa
     if not thread.last_reply and (replies := state.conversation.replies(key, root)):
         return thread._replace(last_reply=replies[-1], last_shared=replies[-1])
     return thread
+
+
+def _has_read_all(state: ChatState, account: int, key: bytes, thread: Thread, place: Place) -> bool:
+    seen = max(place.read_id, place.since, state.read_before.of(account))
+    return thread.last_quiet <= seen and (
+        thread.last_shared <= seen or thread.last_shared <= room_read_id(state, account, key)
+    )
 
 
 def _has_left_since(state: ChatState, account: int, key: bytes, message_id: int) -> bool:

@@ -19,6 +19,7 @@ from raftchat.chat.events import (
     MessageDeleted,
     MessageEdited,
     MessageExported,
+    MessageMoved,
     MessagesRemoved,
     ReadersChanged,
     Restored,
@@ -60,7 +61,8 @@ class Answer:
 class Answers(Part):
     member = "Answers"
     # The leader ends an answer that nobody continues.
-    unaffected_by = (AccountDeleted, ReadersChanged, RoomRemoved, Restored)
+    # An open answer is not moved.
+    unaffected_by = (MessageMoved, AccountDeleted, ReadersChanged, RoomRemoved, Restored)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)

@@ -33,6 +33,7 @@ from raftchat.chat.events import (
     Joined,
     MessageDeleted,
     MessageEdited,
+    MessageMoved,
     MessagesRemoved,
     ReactionChanged,
     ReadersChanged,
@@ -158,7 +159,8 @@ def _looks_like_progress(key_size: int, body: bytes) -> bool:
 class BotPlaces(Part):
     member = "BotPlaces"
     # Rights are checked when an event is sent. An imported bot begins anew.
-    unaffected_by = (ReadersChanged, Exported)
+    # A move is no event for bots.
+    unaffected_by = (MessageMoved, ReadersChanged, Exported)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
@@ -320,7 +322,8 @@ class BotPlaces(Part):
     def _note_deletion(self, state: ChatState, deleted: MessageDeleted) -> None:
         if self.by_bot:
             self._forget_message(deleted.key.decode(), deleted.id)
-            self._note(state, deleted.entry_index, state.applied_time_ms, "deleted", deleted.key, deleted.id)
+            if state.moves.redirect(deleted.key, deleted.id) is None:
+                self._note(state, deleted.entry_index, state.applied_time_ms, "deleted", deleted.key, deleted.id)
 
     def _forget_message(self, room: str, message: int) -> None:
         for number in list(self._about.get(room, {}).get(message, ())):

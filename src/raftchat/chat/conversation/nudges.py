@@ -18,6 +18,7 @@ from raftchat.chat.events import (
     AccountDeleted,
     Exported,
     MessageDeleted,
+    MessageMoved,
     MessagesRemoved,
     ReadersChanged,
     Restored,
@@ -137,6 +138,12 @@ class Nudges(Part):
 
     def _forget(self, is_gone: Callable[[int, Nudge], bool]) -> None:
         self.latest = {id: nudge for id, nudge in self.latest.items() if not is_gone(id, nudge)}
+
+    @on(MessageMoved)
+    def _carry(self, state: ChatState, moved: MessageMoved) -> None:
+        if moved.id in self.latest:
+            self.latest[moved.id] = self.latest[moved.id]._replace(key=moved.target)
+            self.latest = {moved.copy if id == moved.id else id: nudge for id, nudge in self.latest.items()}
 
     @on(MessageDeleted)
     def _forget_message(self, state: ChatState, deleted: MessageDeleted) -> None:

@@ -26,6 +26,7 @@ from raftchat.chat.events import (
     AccountDeleted,
     Exported,
     MessageDeleted,
+    MessageMoved,
     ReactionChanged,
     ReadersChanged,
     Restored,
@@ -41,6 +42,7 @@ from raftchat.chat.migrations import old_limits, rules
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.rooms import Replied
 from raftchat.chat.salvage import SalvageSource
+from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:
@@ -111,6 +113,7 @@ class Conversation(TablePart):
     def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
         super().__init__(journal, table, dead)
         self.rows = Rows(table)
+        self._all_rows = Keyspace(table, Space.CONVERSATION)
         self.rooms: dict[bytes, int] = {}
         """A room's key → its number in the rows. 0 stands for a room without rows."""
         self._keys: dict[int, bytes] = {}
@@ -149,6 +152,10 @@ class Conversation(TablePart):
     def replies(self, key: bytes, root: int) -> Sequence[int]:
         """IDs, ascending."""
         return self.rows.others(self._room_of(key, root), root, REPLY)
+
+    def replies_after(self, key: bytes, root: int, after: int) -> Iterator[int]:
+        """Yield the IDs of a thread's replies above an ID, ascending. Reads only as many as are taken."""
+        return (row[0] for row in self._all_rows.scan(self._room_of(key, root), root, REPLY, start=(after + 1,)))
 
     def maybe_with_replies(self, key: bytes, ids: range, *, reverse: bool) -> Iterator[int]:
         """Yield a room's messages among `ids` that have replies. Others come between, so that no step takes long."""
@@ -371,6 +378,20 @@ class Conversation(TablePart):
 
     def messages(self) -> Iterable[tuple[int, bytes]]:
         return ((number, key) for key, room in self.rooms.items() for number in self.rows.messages(room))
+
+    @on(MessageMoved)
+    def _carry(self, state: ChatState, moved: MessageMoved) -> None:
+        """The copy's own rows get no stamp, because its `Post` frame shows them. A pin stays even beyond the limit."""
+        old, copy, put = self._room_of(moved.key, moved.id), moved.copy, self.rows.put
+        for tag, account, _ in list(self._all_rows.scan(old, moved.id, start=(FIRST_EMOJI,))):
+            if account not in self._dead.accounts:
+                put(self._number(moved.target), copy, tag, account, 0)
+        if self.is_pinned(moved.key, moved.id):
+            put(room := self._number(moved.target), copy, PINNED, 0, 0)
+            put(room, 0, PINNED, copy, 0)
+        if moved.is_reply:
+            self.rows.add_reply(self._number(moved.target), moved.target_thread, copy, 2 * copy - 1)
+            self._journal.note(Changed(2 * copy - 1, moved.target_thread, moved.target))
 
     @on(MessageDeleted)
     def _forget_message(self, state: ChatState, deleted: MessageDeleted) -> None:

@@ -132,6 +132,11 @@ class References:
             if ids := [row[0] for row in rows]:
                 budget.spend(_REMOVAL_ROWS * self._remove(key, 0, ids[-1] + 1))
 
+    def copy(self, key: bytes, message_id: int, target: bytes, copy: int) -> None:
+        """Give another message the references of this one."""
+        for position, raw, size_bytes in list(self._in_room.scan(key, message_id)):
+            self.add(target, copy, raw.hex(), size_bytes, is_of_link=position == LINK_POSITION)
+
     def forget_message(self, key: bytes, message_id: int) -> None:
         if self._by_age.get(message_id, key) is not None:
             self._remove(key, message_id, message_id + 1)

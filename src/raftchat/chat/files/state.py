@@ -21,6 +21,7 @@ from raftchat.chat.events import (
     Budget,
     MessageDeleted,
     MessageExported,
+    MessageMoved,
     ReadersChanged,
     Restored,
     RoomRemoved,
@@ -248,6 +249,12 @@ class Files(TablePart):
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         self.uploads.forget(deleted.account)
         self._set_picture(deleted.account, None)
+
+    @on(MessageMoved)
+    def _carry(self, state: ChatState, moved: MessageMoved) -> None:
+        self.references.copy(moved.key, moved.id, moved.target, moved.copy)
+        if moved.target != moved.key and self.references.digests_of(moved.target, moved.copy):
+            self.enforce(state, moved.target, state.vacuum.first_budget(state))
 
     @on(MessageDeleted)
     def _forget_message(self, state: ChatState, deleted: MessageDeleted) -> None:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftchat.chat.commands import KIND_FILE_TEXT
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART
+from raftchat.chat.events import OF_EVERY_PART, MessageMoved
 from raftchat.chat.files.attachments import is_digest
 from raftchat.chat.files.text_rows import WAITING, WITHOUT_TEXT, FileText
 from raftchat.chat.migrations import rules
@@ -111,9 +111,16 @@ class FileTexts(Part):
 
     @on(RichPost)
     def _enqueue_posted(self, state: ChatState, post: RichPost) -> None:
-        if "Files" in post.members and self.is_on(state):
-            for digest in readable_digests(post.members["Files"]):
-                self._enqueue(state, post.entry.key, post.entry.index, digest)
+        self._enqueue_all(state, post.entry, post.members.get("Files"))
+
+    @on(MessageMoved)
+    def _enqueue_moved(self, state: ChatState, moved: MessageMoved) -> None:
+        """The entry with a file's text lies in its message's room, so a copy needs its own."""
+        self._enqueue_all(state, moved.entry, moved.fields.get("Files"))
+
+    def _enqueue_all(self, state: ChatState, post: Entry, files: Any) -> None:
+        for digest in readable_digests(files) if files and self.is_on(state) else ():
+            self._enqueue(state, post.key, post.index, digest)
 
     @on(TeamSettingsChanged)
     def _follow_setting(self, state: ChatState, changed: TeamSettingsChanged) -> None:

@@ -17,6 +17,7 @@ from raftchat.chat.events import (
     AccountDeleted,
     Exported,
     MessageDeleted,
+    MessageMoved,
     ReadersChanged,
     Restored,
     RoomRemoved,
@@ -98,11 +99,23 @@ class MailThreads(TablePart):
         self._by_digest.put((key, digest, message_id))
         self._by_message.put((key, message_id, digest))
 
+    @on(MessageMoved)
+    def _carry(self, state: ChatState, moved: MessageMoved) -> None:
+        for (digest,) in list(self._by_message.scan(moved.key, moved.id)):
+            self._add(moved.target, moved.copy, digest)
+
     @on(MessageDeleted)
     def _forget_message(self, state: ChatState, deleted: MessageDeleted) -> None:
-        for (digest,) in self._by_message.scan(deleted.key, deleted.id):
-            self._by_digest.remove(deleted.key, digest, deleted.id)
-            self._by_message.remove(deleted.key, deleted.id, digest)
+        """A moved mail keeps its rows until its copy goes, because its answers still arrive in the old room."""
+        if state.moves.redirect(deleted.key, deleted.id) is None:
+            self._forget(deleted.key, deleted.id)
+            for id, earlier in state.moves.rows.originals(deleted.key, deleted.id).items():
+                self._forget(earlier.key, id)
+
+    def _forget(self, key: bytes, message_id: int) -> None:
+        for (digest,) in self._by_message.scan(key, message_id):
+            self._by_digest.remove(key, digest, message_id)
+            self._by_message.remove(key, message_id, digest)
 
     @on(VacuumMessages)
     def _vacuum_messages(self, state: ChatState, vacuum: VacuumMessages) -> None:

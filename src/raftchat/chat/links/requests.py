@@ -22,6 +22,7 @@ from raftchat.chat.events import (
     MessageDeleted,
     MessageEdited,
     MessageExported,
+    MessageMoved,
     MessagesRemoved,
     ReadersChanged,
     Restored,
@@ -65,7 +66,8 @@ def may_read_intranet(session: Session) -> bool:
 
 class PreviewRequests(Part):
     member = "PreviewRequests"
-    unaffected_by = (ReadersChanged, RoomRemoved)
+    # A copy does not wait for a preview.
+    unaffected_by = (MessageMoved, ReadersChanged, RoomRemoved)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)

@@ -39,6 +39,7 @@ MEMBERS: dict[str, type] = {
     "Source": str,
     "Streaming": str,
     "Assistant": dict,
+    "Moved": dict,
     "ByAssistant": bool,
     "Bot": bool,
     "Guest": bool,

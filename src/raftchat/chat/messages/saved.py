@@ -14,6 +14,7 @@ from raftchat.chat.events import (
     MessageDeleted,
     MessageExported,
     MessageImported,
+    MessageMoved,
     ReadersChanged,
     Restored,
     RoomRemoved,
@@ -147,6 +148,13 @@ class Saved(TablePart):
             if (account := row[0]) not in changed.members:
                 for message_id in self.in_room(account, key):
                     self._drop(key, message_id, account)
+
+    @on(MessageMoved)
+    def _carry(self, state: ChatState, moved: MessageMoved) -> None:
+        for account in self._savers(moved.key, moved.id):
+            if state.may_read(account, moved.target):
+                self._add(moved.target, moved.copy, account)
+                self._journal.note(SavedChanged(account, moved.target, moved.copy, True))
 
     @on(MessageDeleted)
     def _forget_message(self, state: ChatState, deleted: MessageDeleted) -> None:

@@ -116,6 +116,10 @@ class Rows:
     def reminder_of(self, account: int, key: bytes, saved_id: int) -> Item | None:
         return next(self._each(self._in_room.scan(key, saved_id, account)), None)
 
+    def reminders_of(self, key: bytes, saved_id: int) -> list[Item]:
+        """Everybody's reminders of a saved message."""
+        return list(self._each(self._in_room.scan(key, saved_id)))
+
     def fail(self, item: Item, code: bytes, is_told: int) -> None:
         """Store an item's failure. A room may fail thousands at once, so only the rows that change are written."""
         id = item.id

@@ -25,6 +25,7 @@ from raftchat.chat.events import (
     AccountExported,
     EntriesLost,
     MessageDeleted,
+    MessageMoved,
     MessagesRemoved,
     ReadersChanged,
     Restored,
@@ -276,6 +277,13 @@ class Schedule(TablePart):
     def _forget_reminder(self, state: ChatState, changed: SavedChanged) -> None:
         if not changed.on and (item := self.rows.reminder_of(changed.account, changed.key, changed.id)):
             self._remove(state, item)
+
+    @on(MessageMoved)
+    def _carry_reminders(self, state: ChatState, moved: MessageMoved) -> None:
+        """A scheduled reply stays as it is. At its time it follows the move, like any late reply."""
+        for item in self.rows.reminders_of(moved.key, moved.id):
+            if state.may_read(item.account, moved.target):
+                self._replace(item, item._replace(key=moved.target, saved_id=moved.copy))
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

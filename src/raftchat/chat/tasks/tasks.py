@@ -22,6 +22,7 @@ from raftchat.chat.events import (
     Exported,
     MessageDeleted,
     MessageImported,
+    MessageMoved,
     ReadersChanged,
     Restored,
     RoomRemoved,
@@ -267,6 +268,16 @@ class Tasks(TablePart):
                     self._note_news(key, root, task, reopened, reply, 0)
             except Exception as error:
                 blame_entry(KIND_POST, reply, error)
+
+    @on(MessageMoved)
+    def _carry(self, state: ChatState, moved: MessageMoved) -> None:
+        """A reply cannot be a task. The copy's `Post` frame shows its task, so it needs no stamp."""
+        if moved.is_reply or (task := self.rows.get(moved.key, moved.id)) is None:
+            return
+        assignee = task.assignee if task.is_done or state.may_read(task.assignee, moved.target) else 0
+        self._store(moved.target, moved.copy, task._replace(assignee=assignee, reopened_at=0), moved.copy)
+        if (news := self.news.get((moved.key, moved.id))) is not None:
+            self.news[moved.target, moved.copy] = news._replace(changed_at=moved.copy)
 
     # An open task of somebody who has lost its room is free for the others.
 

@@ -25,6 +25,7 @@ from raftchat.chat.events import (
     Exported,
     MessageDeleted,
     MessageEdited,
+    MessageMoved,
     MessagesRemoved,
     ReadersChanged,
     Restored,
@@ -189,7 +190,11 @@ def _looks_like_ring(key_size: int, body: bytes) -> bool:
 class UrgentMessages(Part):
     member = "Urgent"
     # An export has only the message's own `Urgent`.
-    unaffected_by = (Exported,)
+    # A copy rings nobody.
+    unaffected_by = (
+        MessageMoved,
+        Exported,
+    )
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)

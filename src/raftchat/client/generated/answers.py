@@ -43,6 +43,7 @@ __all__ = [
     "MemberRights",
     "Message",
     "MissingPeople",
+    "MovedMessage",
     "MyMail",
     "MyThread",
     "Note",
@@ -790,6 +791,10 @@ class Message(MessageMethods):
     """A bot's streamed answer. While it is open, `Message` is only its beginning."""
     assistant: Mapping[str, Any] | None = field(default=None, hash=False)
     """It begins a conversation with an assistant. `Context` is the room that was open, or empty."""
+    moved: Mapping[str, Any] | None = field(default=None, hash=False)
+    """It was moved here, and is no news: a bot should not answer it. `PostedAt` is when it was written, and `ID` is
+    its ID before the move.
+    """
     by_assistant: bool = False
     """An AI assistant posted it through `/mcp`, in the name of `User`. An edit keeps this."""
     bot: bool = False
@@ -844,6 +849,7 @@ class Message(MessageMethods):
             get("Source"),
             get("Streaming"),
             get("Assistant"),
+            get("Moved"),
             get("ByAssistant", False),
             get("Bot", False),
             get("NoAccount", False),
@@ -910,6 +916,8 @@ class Message(MessageMethods):
             value["Streaming"] = self.streaming
         if self.assistant:
             value["Assistant"] = self.assistant
+        if self.moved:
+            value["Moved"] = self.moved
         if self.by_assistant:
             value["ByAssistant"] = self.by_assistant
         if self.bot:
@@ -948,6 +956,22 @@ class MissingPeople:
             () if get("Missing") is None else tuple(value["Missing"]),
             None if get("RemindedAt") is None else datetime.fromisoformat(value["RemindedAt"]),
         )
+
+
+@dataclass(frozen=True, slots=True)
+class MovedMessage:
+    room: str = ""
+    id: int = 0
+    """Its new ID."""
+    thread: int = 0
+    """The first message of its thread, which may be itself."""
+    left: int = 0
+    """How many of its replies are still on their way."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MovedMessage:
+        get: Any = value.get
+        return cls(get("RoomName", ""), get("ID", 0), get("Thread", 0), get("Left", 0))
 
 
 @dataclass(frozen=True, slots=True)

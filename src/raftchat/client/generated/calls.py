@@ -37,6 +37,7 @@ from raftchat.client.generated.answers import (
     MemberRights,
     Message,
     MissingPeople,
+    MovedMessage,
     MyMail,
     MyThread,
     Note,
@@ -45,6 +46,7 @@ from raftchat.client.generated.answers import (
     PushAnswer,
     PushSettings,
     ResetLink,
+    Room,
     RoomMember,
     RoomReminder,
     RoomSettings,
@@ -770,6 +772,38 @@ class PlainCalls(AddressCalls):
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/messages/{int(message_id)}/missing")
         return MissingPeople.from_json(_answer)
 
+    async def move(
+        self,
+        room: str,
+        message_id: int,
+        *,
+        to_room: str | None = None,
+        reply_to: int | None = None,
+        show_to_more: bool | None = None,
+    ) -> MovedMessage:
+        """Move a message with its replies to another room or thread. `POST /rooms/{room}/messages/{id}/move`
+
+        For its author, the room's owners and administrators, if they can read it and may write at the target.
+        Nothing moves into or out of a direct room. Each message gets a new ID and `Moved`, and keeps its author,
+        files, reactions, pin, saved marks and followers. Nobody is notified, and no hook or bot is called. A
+        later reply to an old ID is posted at the new place. Repeating the request is safe. It counts for
+        `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        - `to_room`: The room to move it to. The default is its own.
+        - `reply_to`: A message in that room, whose thread it joins. Without it, it becomes a first message.
+        - `show_to_more`: Agrees that people can read it who could not before. Without it: 409 `move_shows_more`.
+        """
+        room = await self.resolve_room(room)
+        _answer = await self._call(
+            "POST",
+            f"/rooms/{_segment(room)}/messages/{int(message_id)}/move",
+            body={"Room": to_room, "ReplyTo": reply_to, "ShowToMore": show_to_more},
+        )
+        return MovedMessage.from_json(_answer)
+
     async def move_out_of_bucket(self, *, force: bool | None = None) -> None:
         """Let all nodes keep all files again. `POST /team/bucket/move-out`
 
@@ -777,6 +811,19 @@ class PlainCalls(AddressCalls):
         do so too. `Force`: also if a disk is too small, or the bucket cannot be read now.
         """
         await self._call("POST", "/team/bucket/move-out", body={"Force": force})
+
+    async def moved(self, room: str, message_id: int) -> MovedMessage:
+        """Where a moved message is now. `GET /rooms/{room}/messages/{id}/moved`
+
+        404 if it was not moved, is gone, or is in a room that the caller cannot read.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        room = await self.resolve_room(room)
+        _answer = await self._call("GET", f"/rooms/{_segment(room)}/messages/{int(message_id)}/moved")
+        return MovedMessage.from_json(_answer)
 
     async def my_mail(self) -> MyMail:
         """Your mail address and settings. `GET /me/mail`"""

@@ -32,6 +32,7 @@ from raftchat.client.generated.answers import (
     MemberRights,
     Message,
     MissingPeople,
+    MovedMessage,
     MyMail,
     MyThread,
     Note,
@@ -692,6 +693,38 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.missing(room=room, message_id=message_id))
 
+    def move(
+        self,
+        room: str,
+        message_id: int,
+        *,
+        to_room: str | None = None,
+        reply_to: int | None = None,
+        show_to_more: bool | None = None,
+    ) -> MovedMessage:
+        """Move a message with its replies to another room or thread. `POST /rooms/{room}/messages/{id}/move`
+
+        For its author, the room's owners and administrators, if they can read it and may write at the target.
+        Nothing moves into or out of a direct room. Each message gets a new ID and `Moved`, and keeps its author,
+        files, reactions, pin, saved marks and followers. Nobody is notified, and no hook or bot is called. A
+        later reply to an old ID is posted at the new place. Repeating the request is safe. It counts for
+        `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        - `to_room`: The room to move it to. The default is its own.
+        - `reply_to`: A message in that room, whose thread it joins. Without it, it becomes a first message.
+        - `show_to_more`: Agrees that people can read it who could not before. Without it: 409 `move_shows_more`.
+        """
+        return self._loop.run(lambda: self._client.move(
+            room=room,
+            message_id=message_id,
+            to_room=to_room,
+            reply_to=reply_to,
+            show_to_more=show_to_more,
+        ))
+
     def move_out_of_bucket(self, *, force: bool | None = None) -> None:
         """Let all nodes keep all files again. `POST /team/bucket/move-out`
 
@@ -699,6 +732,17 @@ class SyncPlainCalls:
         do so too. `Force`: also if a disk is too small, or the bucket cannot be read now.
         """
         return self._loop.run(lambda: self._client.move_out_of_bucket(force=force))
+
+    def moved(self, room: str, message_id: int) -> MovedMessage:
+        """Where a moved message is now. `GET /rooms/{room}/messages/{id}/moved`
+
+        404 if it was not moved, is gone, or is in a room that the caller cannot read.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.moved(room=room, message_id=message_id))
 
     def my_mail(self) -> MyMail:
         """Your mail address and settings. `GET /me/mail`"""

@@ -82,6 +82,7 @@ class Purging:
         await self._delete(purge, query.written_by(purge.user, first_id), before, purge.is_by_account)
         if purge.hooks:
             rooms, first_hook = {room.encode() for _, room in purge.hooks}, min(id for id, _ in purge.hooks)
+            rooms |= self._services.replica.state.moves.targets
             await self._delete(purge, query.in_rooms(rooms, max(first_id, first_hook)), before, purge.is_by_hook)
         calls = query.parse("call", self._services.replica.state)  # The text of every call's line has this word.
         calls.first_id = first_id

@@ -57,7 +57,9 @@ def layout_members(session: Session | None, layout: Layout | None) -> Members:
 def reply_members(services: Services, session: Session | None, room: bytes, reply: Reply) -> dict[str, Any]:
     """Return the members that put a reply into its thread, and begin that thread. Empty if the parent is gone."""
     state = services.replica.state
-    if not (root := thread_of(services, room, reply.parent)):
+    moved = state.moves.redirect(room, reply.parent)
+    # `posting._follow_move` leaves a reply to a moved message here only while its thread is still moving.
+    if not (root := moved.thread if moved else thread_of(services, room, reply.parent)):
         return {}
     if root < state.rooms[room].floor and state.conversation.replies(room, reply.parent):
         root = reply.parent  # Before feature level 3, a reply to an expired thread began a new one. That one goes on.

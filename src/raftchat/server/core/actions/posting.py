@@ -20,6 +20,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AbstractAsyncContextManager, suppress
 from functools import partial
+from urllib.parse import quote
 
 import orjson
 from msgspec.structs import replace
@@ -49,17 +50,20 @@ from raftchat.server.core.actions.auto_join import Joining
 from raftchat.server.core.actions.confirmations import Confirmations, is_accepted
 from raftchat.server.core.actions.message_fields import mention_members, reply_members, with_attachments
 from raftchat.server.core.actions.new_post import WITHOUT_PARENT, NewPost
-from raftchat.server.core.actions.read_access import message_not_found
+from raftchat.server.core.actions.read_access import message_not_found, thread_of
 from raftchat.server.core.actions.urgent import urgent_refusal
 from raftchat.server.core.actions.writers import Writer, failed, key_owner, principal_of, propose
 from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
-from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body
 from raftchat.server.core.services.room_addresses import refuse_account, refuse_new_room
 from raftchat.server.core.services.services import Services
 
 Upload = AbstractAsyncContextManager[tuple[NewPost, Sequence[IncomingFile]]]
 """A context manager that receives a post and its files. On exit, it drops the files that were not stored."""
+
+
+_NO_RIGHT = ("room_forbidden", "room_private", "room_archived", "room_in_trash", "account_disabled")
 
 
 class RefusedUnlessRepeated(Problem):
@@ -69,6 +73,24 @@ class RefusedUnlessRepeated(Problem):
         """`value` is the post as idempotency keys compare it. It must never be proposed."""
         super().__init__(problem.code, problem.detail)
         self.values, self.room, self.value = problem.values, room, value
+
+
+class ThreadMoved(RefusedUnlessRepeated):
+    """A reply that has passed the checks at its thread's new place. `first_answer` posts it there."""
+
+    def __init__(self, room: bytes, target: bytes, value: bytes) -> None:
+        super().__init__(
+            Problem("thread_moved", "This thread was moved. Reply at its new place."), room, repeatable(value)
+        )
+        self.target, self.value_at_target = target, value
+
+    def segment_of(self, services: Services, posted: Posted) -> bytes:
+        """Return the room in which the reply was posted, as it stands in a path."""
+        room = self.target if services.replica.stored_fields(self.target, posted.id) else self.room
+        return quote(room, safe="").encode()
+
+
+declare("thread_moved", Kind(409, False, "This thread was moved to a room in which you may not write."))
 
 
 async def post(services: Services, writer: Writer, room: bytes, new: NewPost, key: bytes | None = None) -> Posted:
@@ -89,11 +111,23 @@ async def post_as_hook(
     """
     refuse_account(services.replica.state, room)
     try:
-        value = _admitted_value(services, None, room, new, {})
+        value = _value_for_hook(services, hook, room, new)
     except RefusedUnlessRepeated as refused:
+        if isinstance(refused, ThreadMoved):
+            await store_on_majority(services, files)
         return await first_answer(services, None, refused, key, hook)
     await store_on_majority(services, files)
     return await commit(services, None, room, value, key, hook)
+
+
+def _value_for_hook(services: Services, hook: int, room: bytes, new: NewPost) -> bytes:
+    def at_target(target: bytes, reply: NewPost) -> bytes:
+        if code := principals.hook_refusal(services.replica.state, hook, target):
+            raise Problem(code)
+        return _admitted_value(services, None, target, reply, {})
+
+    _follow_move(services, room, new, at_target)
+    return _admitted_value(services, None, room, new, {})
 
 
 # Waiting
@@ -132,7 +166,8 @@ async def receive(services: Services, writer: Writer, room: bytes, upload: Uploa
         await services.wait_current()
         require_file_limits(services, room, attached)
         if files:
-            check(services, writer, room, new)  # A post that is refused must store nothing.
+            with suppress(ThreadMoved):
+                check(services, writer, room, new)  # A post that is refused must store nothing.
             await store_on_majority(services, files)
     return new
 
@@ -159,6 +194,8 @@ def check_as(services: Services, account: Account, room: bytes, new: NewPost) ->
 
 def _checked_value(services: Services, session: Session | None, room: bytes, new: NewPost) -> bytes:
     assert not new.has_attachments, "`prepare` resolves them"
+    if new.reply is not None and (session is None or session.rooms is None or room in session.rooms):
+        _follow_move(services, room, new, partial(_checked_value, services, session))
     _require_right(services, session, room)
     if new.fault is not None:
         raise new.fault
@@ -167,6 +204,27 @@ def _checked_value(services: Services, session: Session | None, room: bytes, new
     else:
         marks = {"Bot": True} if session.account.is_bot else {}
     return _admitted_value(services, session, room, new, marks)
+
+
+def _follow_move(services: Services, room: bytes, new: NewPost, check_at: Callable[[bytes, NewPost], bytes]) -> None:
+    """If the post answers a moved message, check it at the new place. Raises ThreadMoved, or Problem `thread_moved`.
+
+    While its thread is still moving, it stays in the old room. The order takes it along, after the earlier replies.
+    """
+    moves = services.replica.state.moves
+    if new.reply is None or not moves.targets:
+        return
+    moved = moves.redirect(room, new.reply.parent)
+    if moved is None and (moved := moves.redirect(room, thread_of(services, room, new.reply.parent))) is None:
+        return
+    try:
+        value = check_at(moved.target, replace(new, reply=replace(new.reply, parent=moved.copy)))
+    except Problem as problem:
+        if problem.code in _NO_RIGHT:
+            raise Problem("thread_moved") from None  # It names no room, because the writer may not know that one.
+        raise
+    if moved.thread not in moves.orders:
+        raise ThreadMoved(room, moved.target, value)
 
 
 def _admitted_value(services: Services, session: Session | None, room: bytes, new: NewPost, marks: Members) -> bytes:
@@ -256,7 +314,22 @@ async def commit(
 async def first_answer(
     services: Services, session: Session | None, refused: RefusedUnlessRepeated, key: bytes | None, hook: int = 0
 ) -> Posted:
-    """The answer that a post got before it was refused. Raises `refused` if it was not posted, or Problem."""
+    """The answer that a post got before it was refused. Raises `refused` if it was not posted, or Problem.
+
+    A reply to a moved thread that was not posted before is now posted at the new place.
+    """
+    try:
+        return await _earlier_answer(services, session, refused, key, hook)
+    except Problem as problem:
+        # An earlier request may have used the key at the new place.
+        if not isinstance(refused, ThreadMoved) or not (problem is refused or problem.code == "key_reused"):
+            raise
+    return await commit(services, session, refused.target, refused.value_at_target, key, hook)
+
+
+async def _earlier_answer(
+    services: Services, session: Session | None, refused: RefusedUnlessRepeated, key: bytes | None, hook: int
+) -> Posted:
     if key is None:
         raise refused
     stored, other = forms_of(key_owner(services, session, refused.value, hook), key)
@@ -268,7 +341,7 @@ async def first_answer(
     await services.wait_applied(outcome.id)
     if not is_accepted(services.replica.state, refused.room, outcome.id):
         # Then a retry may have posted it under the next key, as in `final_outcome`.
-        return await first_answer(services, session, refused, key_after(key, outcome.id), hook)
+        return await _earlier_answer(services, session, refused, key_after(key, outcome.id), hook)
     return outcome
 
 

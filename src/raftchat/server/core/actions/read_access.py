@@ -88,6 +88,10 @@ async def reach_message(
     """Like `find_message`, but raises Problem `message_not_found`."""
     found = await find_message(services, caller, room, message_id, consistency)
     if found is None:
+        moved = services.replica.state.moves.redirect(room, message_id)
+        if moved is not None and services.visibility.sees(caller.session, moved.target):
+            place = f"message {moved.copy} in room {moved.target.decode()!r}"
+            raise Problem("message_not_found", f"Message {message_id} was moved. It is now {place}.")
         raise message_not_found(room, message_id)
     return found
 

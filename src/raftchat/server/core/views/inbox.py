@@ -11,6 +11,7 @@ import heapq
 from bisect import bisect_left, bisect_right
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from functools import partial
+from itertools import islice
 from typing import Any, NamedTuple
 
 import orjson
@@ -168,6 +169,7 @@ class Inbox:
                 self._offer_direct(candidates)
                 self._offer_replies(candidates)
                 self._offer_urgent(candidates)
+                self._offer_moved(candidates)
                 await self._offer_mentions(candidates)
                 for number, key in candidates.newest_first():
                     if (item := self.item(key, number)) is not None and (takes is None or takes(item)):
@@ -222,6 +224,13 @@ class Inbox:
             for person in message.people:
                 if person.account == account and not (self._only_unread and message.is_read_by(state, account)):
                     candidates.offer(message.key, (message.id,))
+
+    def _offer_moved(self, candidates: Candidates) -> None:
+        """Offer the mentions that were unread when they were moved. The rooms' tails skip them."""
+        moves = self._state.moves
+        for key in moves.targets if self._only_unread else ():
+            copies = moves.rows.unread_in(self._account.id, key, max(candidates.floor, self._read_id(key)))
+            candidates.offer(key, (copy.id for copy in islice(copies, EXAMINED_MAX) if copy.is_mention))
 
     def _offer_replies(self, candidates: Candidates) -> None:
         state, account = self._state, self._account.id

@@ -183,7 +183,7 @@ class Tails:
 
     def _row_of(self, fields: dict[str, Any] | None) -> tuple[int, list[int]]:
         """The author of a message and whom it mentions, as `LogReader.authors` has them. None: it was deleted."""
-        if fields is None or "ThreadOnly" in fields:
+        if fields is None or "ThreadOnly" in fields or "Moved" in fields:
             return SKIPPED, []
         number_of, names = self._current_names().number, [name.encode() for name in fields.get("Mentions", ())]
         mentioned = [number for number in map(number_of, names) if number != STRANGER]
@@ -197,6 +197,9 @@ class Tails:
         )
         tail = Tail(room, floor, last_id, authors, mentions)
         tail.changed.update(others)
+        moves = self._replica.state.moves
+        for copy in moves.rows.copies_between(key, floor, last_id) if key in moves.targets else ():
+            tail.put(copy, SKIPPED, ())  # The state knows for whom it is unread.
         return tail
 
     def _note_changes(self, applied: Slice) -> None:

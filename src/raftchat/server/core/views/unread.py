@@ -8,6 +8,7 @@ from __future__ import annotations
 import logging
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection
+from itertools import islice
 from typing import NamedTuple
 
 from raftchat.chat.accounts.accounts import Account
@@ -85,6 +86,8 @@ class UnreadCounts(Feature):
                             )
                         if state.threads.last_shared.get(key, 0) >= floor and not counted[3]:
                             unread = self._less_seen_in_threads(unread, account, key, tail, floor - 1)
+                        if key in state.moves.targets:
+                            unread = self._with_copies(unread, account, key, floor - 1)
                         break
                     tails.deepen(key, tail, floor, UNREAD_MAX - unread.messages)
             except Exception as error:
@@ -93,6 +96,18 @@ class UnreadCounts(Feature):
                 return unread._replace(messages=max(1, unread.messages)), tail
             await slices.pause_if_due()
         return unread, tail
+
+    def _with_copies(self, unread: Unread, account: Account, key: bytes, read_id: int) -> Unread:
+        """Add the moved messages that were unread before their move. The tail skips all copies."""
+        state, room_left = self._replica.state, UNREAD_MAX - unread.messages
+        copies = [
+            copy
+            for copy in islice(state.moves.rows.unread_in(account.id, key, read_id), max(0, room_left))
+            if not copy.thread or state.threads.place(account.id, key, copy.thread).read_id < copy.id
+        ]
+        mentions = [copy.id for copy in copies if copy.is_mention]
+        last_personal = max(unread.last_personal, *mentions[:1], 0)
+        return Unread(unread.messages + len(copies), unread.mentions + len(mentions), last_personal, unread.by_keyword)
 
     def _notes_to_self(self, key: bytes, floor: int, last_id: int) -> int:
         """Count the messages in a range that were scheduled into these notes. The tail takes them for read."""

@@ -83,13 +83,15 @@ def permit(
 def thread_members(services: Services, segment: bytes, parent: int) -> bytes | None:
     """Return the encoded fields `ReplyTo` and `Thread` for a reply to the message `parent`. Checks no rights.
 
-    None leaves the reply to a `PostCycle`: the room has no such message, or its thread has expired or is not begun.
+    None leaves the reply to a `PostCycle`: there is no such message, or its thread is expired, moved or not begun.
     """
     state = services.replica.state
     try:
         root = thread_of(services, room := services.room_of_segment(segment), parent)
         with reading():
             thread = state.threads.get(room, root) if root and root >= state.rooms[room].floor else None
+        if state.moves.redirect(room, root) is not None:
+            return None
     except Problem:
         return None
     return b'"ReplyTo":%d,"Thread":%d,' % (parent, root) if thread is not None and thread.is_begun else None

@@ -20,6 +20,7 @@ from raftchat.server.core.access.origins import Cors, login_is_on
 from raftchat.server.core.actions.new_post import NewPost, parse_post
 from raftchat.server.core.actions.posting import (
     RefusedUnlessRepeated,
+    ThreadMoved,
     check,
     final_outcome,
     first_answer,
@@ -118,7 +119,10 @@ class PostCycle(FastCycle):
         try:
             value = await prepare(self._services, writer, room, new)
         except RefusedUnlessRepeated as refused:
-            self._decided(await first_answer(self._services, writer.session, refused, self._key))
+            posted = await first_answer(self._services, writer.session, refused, self._key)
+            if isinstance(refused, ThreadMoved):
+                self._segment = refused.segment_of(self._services, posted)
+            self._decided(posted)
             return
         warnings = post_warnings(writer.session, new, has_preview=has_preview(value))
         self._warning_lines = lines(warnings + urgent_warning(self._services, writer.session, room, new, value))

@@ -71,4 +71,11 @@ def _parent(services: Services, room: bytes, related: list[str]) -> int | None:
     """Return the mail to reply to. A thread whose first message is gone has no task, so an answer begins a new one."""
     state = services.replica.state
     mails = state.mail_threads.newest(room, related)
-    return next((id for id in mails if state.may_be_live(room, thread_of(services, room, id))), None)
+    return next(
+        (
+            id
+            for id in mails
+            if state.moves.redirect(room, id) or state.may_be_live(room, thread_of(services, room, id))
+        ),
+        None,
+    )

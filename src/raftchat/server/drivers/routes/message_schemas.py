@@ -167,6 +167,11 @@ def _bot_schemas() -> dict[str, Json]:
 
 def _authorship_schemas() -> dict[str, Json]:
     return {
+        "Moved": api.shape({"PostedAt": api.TIME}, ID=api.ID)
+        | {
+            "description": "It was moved here, and is no news: a bot should not answer it. `PostedAt` is when it was"
+            " written, and `ID` is its ID before the move."
+        },
         "ByAssistant": {
             "type": "boolean",
             "description": "An AI assistant posted it through `/mcp`, in the name of `User`. An edit keeps this.",

@@ -142,6 +142,8 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
         outcome = await posting.commit(services, session, room, value, key)
     except RefusedUnlessRepeated as refused:
         outcome = await posting.first_answer(services, session, refused, key)
+        if isinstance(refused, posting.ThreadMoved):
+            segment = refused.segment_of(services, outcome)
     services.counters.observe_post(services.clock_s() - began_s)
     answer, location = created(segment, outcome)
     headers = [

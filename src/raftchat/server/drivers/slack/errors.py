@@ -22,6 +22,7 @@ _NAMES = {
     "recipient_disabled": "user_disabled",
     "users_invalid": "too_many_users",
     "message_not_found": "message_not_found",
+    "thread_moved": "restricted_action",
     "message_empty": "no_text",
     "message_too_long": "msg_too_long",
     "answer_ended": "message_not_in_streaming_state",

@@ -36,10 +36,14 @@ class EditedFrame(Frame):
 
 class DeletedMessage(Shape):
     id: int
+    moved: bool | UnsetType = UNSET
 
 
 class DeletedFrame(Frame):
-    meaning = "A message was deleted. `Index` is as in `Edited`."
+    meaning = (
+        "A message was deleted. `Index` is as in `Edited`. With `Moved`, it went to another room or thread. Then"
+        " `Index` may be that of the frame before, so do not drop it as a repeat."
+    )
     room_name: str
     deleted: DeletedMessage
     index: int

@@ -106,7 +106,7 @@ class Resume:
         if state.changes:
             # The last socket may have broken off after it skipped an edit, and before the late preview that stands in.
             heard_until = 0
-            source = EditedFrames(state.changes, replica.reader, replica.messages, self._rendering, heard_until)
+            source = EditedFrames(state, replica.reader, replica.messages, self._rendering, heard_until)
         latest = list(filter(state.conversation.is_latest, changed))
         return ConversationFrames(source, latest, replica.message, self._rendering) if latest else source
 

@@ -73,7 +73,7 @@ class Unread:
     def _judge(self, item: Item) -> Missed | None:
         replica, sender = self._services.replica, self._state.health.sender
         fields, post = replica.stored_fields(item.key, item.id), replica.post(item.id)
-        if item.reason is Reason.REPLY or fields is None or post is None:
+        if item.reason is Reason.REPLY or fields is None or post is None or "Moved" in fields:
             return None
         # Apart from reminders and tasks, the cluster's own messages have their own mail, or are about one that failed.
         is_personal = "Scheduled" in fields or "Reminder" in fields

@@ -79,7 +79,7 @@ class OutgoingHooks(Kind[Hook]):
         return 0 if room is None else (awaited_answer(self._services, hook) or room.last_id + 1) - 1
 
     def search(self, hook: Hook, cursor: int) -> tuple[int, int | None]:
-        """Skips messages that are gone or lack the hook's word."""
+        """Skips messages that are gone, were moved here, or lack the hook's word."""
         replica, key = self._replica, hook.key
         if (room := replica.state.room(key)) is None:
             return cursor, None
@@ -90,7 +90,12 @@ class OutgoingHooks(Kind[Hook]):
                 fields = replica.stored_fields(key, message)
                 # An open answer that is not awaited lacks the word, even if its stored first piece has it.
                 is_whole = message not in replica.state.answers.open
-                if fields is not None and is_whole and begins_with(fields["Message"], hook.word):
+                if (
+                    fields is not None
+                    and is_whole
+                    and "Moved" not in fields
+                    and begins_with(fields["Message"], hook.word)
+                ):
                     return cursor, message
             cursor = message
         return cursor if ids else max(cursor, last_id), None

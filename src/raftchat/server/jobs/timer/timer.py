@@ -20,6 +20,7 @@ from raftchat.chat.schedule.commands import Fail, Plan
 from raftchat.chat.schedule.rows import Item
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_change, outcome_of
+from raftchat.server.core.actions.posting import ThreadMoved
 from raftchat.server.core.actions.scheduling import post_value_of
 from raftchat.server.core.actions.system_account import direct_room, encode_notice, sender_account
 from raftchat.server.core.actions.writers import propose
@@ -170,8 +171,11 @@ class Timer:
         if item.at_ms + LATE_MAX_HOURS * 3_600_000 < now_ms and not item.repeats:
             return "too_late"
         try:
-            value = post_value_of(self._services, item, state.schedule.rows.content(item.id))
-            await self._post(item, item.key, value, principals.encode(principals.Kind.ACCOUNT, item.account))
+            try:
+                key, value = item.key, post_value_of(self._services, item, state.schedule.rows.content(item.id))
+            except ThreadMoved as moved:
+                key, value = moved.target, moved.value_at_target
+            await self._post(item, key, value, principals.encode(principals.Kind.ACCOUNT, item.account))
         except Problem as problem:
             if problem.retryable or problem.code == "unreadable":
                 raise

@@ -276,7 +276,7 @@ class Replica(SliceLoop):
         source: FrameSource = self.reader
         if applied.edits:
             heard_until = applied.first_index - 1
-            source = EditedFrames(self.state.changes, self.reader, self.messages, self._rendering, heard_until)
+            source = EditedFrames(self.state, self.reader, self.messages, self._rendering, heard_until)
         if applied.all_events and (refused := applied.events(PostRefused)):
             source = FramesWithout(source, [post.id for post in refused])
         return source

@@ -8,8 +8,9 @@ from typing import Protocol
 import orjson
 
 from raftchat.chat.messages import rendering
-from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.messages.rendering import render_edited
+from raftchat.chat.moves.rows import Redirect
+from raftchat.chat.state import ChatState
 from raftchat.server.core.services.fanout.hub import FloorOf, FrameSource, Guard
 
 
@@ -41,7 +42,7 @@ class EditedFrames:
 
     def __init__(
         self,
-        changes: Changes,
+        state: ChatState,
         reader: Reader,
         messages: Callable[[bytes, Sequence[int]], bytes],
         guard: Guard,
@@ -51,7 +52,7 @@ class EditedFrames:
         self._heard_until = heard_until
         self._messages = messages
         self._guard = guard
-        self._changes = changes
+        self._changes, self._moves = state.changes, state.moves
         self._reader = reader
 
     def frames(
@@ -77,13 +78,10 @@ class EditedFrames:
         number = self._changes.message_changed_by(place) or place
         change = self._changes.of(number)
         assert change is not None, place
-        if floor_of is not None and floor_of(change.key) is None:
-            return []
-        if names is None:
-            name = orjson.dumps(change.key.decode())
-        elif change.key in names:
-            name = names[change.key]
-        else:
+        moved = self._moves.redirect(change.key, number) if change.deleted and number != place else None
+        if moved is not None and moved.copy == place:
+            return self._of_move(number, moved, names, floor_of)
+        if (name := _name_of(change.key, names, floor_of)) is None:
             return []
         if change.deleted:
             if number == place:
@@ -97,6 +95,20 @@ class EditedFrames:
             return [(change.key, b'{"RoomName":%b,"%b":%b,"Index":%d}' % (name, field, message, place))]
         return []
 
+    def _of_move(
+        self, old_id: int, moved: Redirect, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None
+    ) -> list[tuple[bytes, bytes]]:
+        """Return both frames of a copy's entry. The first has the index before it, so no resume skips the second."""
+        found = []
+        if (name := _name_of(moved.key, names, floor_of)) is not None:
+            deletion = b'{"RoomName":%b,"Deleted":{"ID":%d,"Moved":true},"Index":%d}' % (name, old_id, moved.copy - 1)
+            found.append((moved.key, deletion))
+        if (name := _name_of(moved.target, names, floor_of)) is not None:
+            with self._guard(moved.target):
+                post = self._messages(moved.target, [moved.copy])[1:-1]
+                found.append((moved.target, b'{"RoomName":%b,"Post":%b}' % (name, post)))
+        return found
+
     def _field_for(self, message_id: int, edit_index: int) -> bytes:
         """Return the name of an edit's frame.
 
@@ -106,3 +118,10 @@ class EditedFrames:
         (edit,) = self._reader.entries(edit_index, edit_index)
         amends = orjson.loads(edit.value).get("Amends", 0) if b'"Amends":' in edit.value else 0
         return b"Edited" if not amends or amends > max(message_id, self._heard_until) else b"Changed"
+
+
+def _name_of(key: bytes, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None) -> bytes | None:
+    """Return a room's name as JSON, or None if its frames are not wanted."""
+    if floor_of is not None and floor_of(key) is None:
+        return None
+    return orjson.dumps(key.decode()) if names is None else names.get(key)

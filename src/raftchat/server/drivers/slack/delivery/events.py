@@ -184,6 +184,8 @@ class Events:
         room, state = entry.key, self._replica.state
         if slot == _CREATION:
             return self._created(room, self._shapes.author(served).get("user", ""), entry.time_ms)
+        if "Moved" in served:
+            return None
         if slot == _MENTION:
             return (
                 None
