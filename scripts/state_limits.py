@@ -50,6 +50,7 @@ REFUSING = {
     "rooms.direct.PEOPLE_MAX": "people in a direct room",
     "conversation.polls.OPTIONS_MAX": "options of one poll",
     "conversation.nudges.PER_DAY_MAX": "times in 24 hours that one account reminds those who have not answered",
+    "moves.moves.ORDERS_MAX": "moves of messages that run at once",
     "conversation.store.PINS_MAX": "pins in one room",
     "conversation.store.REACTIONS_PER_MESSAGE_MAX": "reactions to one message, the votes of a poll included",
     "conversation._render.EMOJI_PER_MESSAGE_MAX": "different emoji on one message",

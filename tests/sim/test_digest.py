@@ -199,6 +199,7 @@ def full_state() -> ChatState:
     state.openness.uninvited.add(10)
     state.nudges.latest[2] = Nudge(b"kept", 3, 10, 1000)
     state.notes._of[b"kept"] = Note(3, 0, 0, 1000)
+    state.moves.targets.add(b"kept")
     state.urgent.sent.append(Sent(1000, 10, "kept", (9,)))
     state.rung_alerts.load([(1, 1000)], state)
     state.due_notices.add(Topic.UPGRADE)

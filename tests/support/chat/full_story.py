@@ -68,6 +68,7 @@ from tests.support.chat.call_commands import about_calls
 from tests.support.chat.file_text_commands import about_file_texts
 from tests.support.chat.identity_commands import about_externals, about_factors, about_suspensions
 from tests.support.chat.mail_commands import about_mail
+from tests.support.chat.move_commands import next_copies, orders_to_move, principal_of_copy
 from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
@@ -128,6 +129,8 @@ class FullStory(Story):
         random, state = Random(self.log.last_index), self.state
         if state.level < 6:
             return b""
+        if b'"Moved":{' in command.value and command.kind == KIND_POST:
+            return principal_of_copy(state, command)
         if b'"Urgent":true' in command.value and command.kind == KIND_POST:
             return principal_of_urgent(random, state)
         if b'"PreviewRequested":' in command.value:
@@ -136,7 +139,7 @@ class FullStory(Story):
             return b""
         sessions, known = state.accounts.sessions_by_id, [0, *state.accounts.by_id]
         kind, ids = random.choice(
-            [*zip(principals.Kind, (known, sessions, sessions, known, state.hooks.by_id), strict=True)]
+            [*zip(principals.Kind, (known, sessions, sessions, known, state.hooks.by_id, known), strict=True)]
         )
         return principals.encode(kind, random.choice([*ids, self.log.last_index]))
 
@@ -145,6 +148,8 @@ class FullStory(Story):
         self._choose_subjects()
         if random.random() < 0.06:  # Only entries that are no commands, and stand in a row, are applied together.
             return [self._post_or_other() for _ in range(random.randint(1, 6))]
+        if self.state.moves.orders and random.random() < 0.4:
+            return next_copies(self.state, self._members())
         groups = [self._messages, self._accounts, self._rooms, self._others]
         groups += [self._more_accounts, self._more_rooms, self._private_rooms, self._team, self._hooks]
         if level >= 3:
@@ -163,6 +168,7 @@ class FullStory(Story):
         groups += [self._sections] * (level >= 5)
         groups += [lambda: about_suspensions(random, self.state, self.account, self.by)] * 2 * (level >= 7)
         groups += [self._tasks] * 2 * (level >= 7)
+        groups += [self._moves] * 3 * (level >= 7)
         groups += [lambda: about_urgent(random, self.state, self.key)] * 3 * (level >= 7)
         groups += [lambda: about_nudges(random, self.state, self.account, self.key)] * 2 * (level >= 7)
         groups += [lambda: about_notes(random, self.state, self.key, self.account)] * 2 * (level >= 7)
@@ -245,6 +251,11 @@ class FullStory(Story):
 
     def _tasks(self):
         return about_tasks(self.random, self.state, (self.account, self.other), self.key, self._message() or 1)
+
+    def _moves(self):
+        target = self.random.choice(ROOMS)
+        parent = self.random.choice([entry.index for entry in self.log.posts(target)][-6:] or [0])
+        return orders_to_move(self.account, self.key, id, target, parent) if (id := self._message()) else []
 
     def _votes(self):
         poll = polls.new_poll(TEXT, ["yes", "no"], multiple=False)

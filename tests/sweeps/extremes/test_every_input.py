@@ -55,6 +55,7 @@ BODIES = {
     "put /me/threads/{room}/{id}": {"Following": True},
     "post /rooms/{room}/polls": {"Options": ["yes", "no"]},
     "put /rooms/{room}": {"Private": True, "Keep": ["bob"]},
+    "post /rooms/{room}/messages/{id}/move": {"Room": "hall"},
     "put /rooms/{room}/note": {"Overwrite": True},
     "put /rooms/{room}/settings": {"Title": "Hall"},
     "put /team/default-rooms": {"Rooms": ["hall"]},

@@ -86,6 +86,8 @@ def bustle(company, round):
         must("PATCH", f"/rooms/{room}/messages/{id}", zoe, {"Message": "hello secretedit @eve"})
         for path in (f"messages/{id}/reactions/👍", f"pins/{id}", f"messages/{id}/task"):
             must("PUT", f"/rooms/{room}/{path}", zoe)
+        stray = must("POST", f"/rooms/{room}", zoe, {"Message": "secretstray @eve"})["ID"]
+        must("POST", f"/rooms/{room}/messages/{stray}/move", zoe, {"ReplyTo": id})
         must("PUT", f"/rooms/{room}/topic", zoe, {"Topic": f"secrettopic{round}"})
         must("PUT", f"/rooms/{room}/note", zoe, {"Text": f"hello secretnote{round}", "Overwrite": True})
         must("POST", f"/rooms/{room}/typing", zoe)

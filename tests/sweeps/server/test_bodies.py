@@ -43,6 +43,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/me/rooms/{room}/done"): {"DoneID": 1},
     ("put", "/me/saved/{room}/{id}"): {"RemindAt": None},
     ("put", "/rooms/{room}/messages/{id}/task"): {"State": "done"},
+    ("post", "/rooms/{room}/messages/{id}/move"): {"Room": "grün"},
     ("put", "/me/profile"): {"DisplayName": "grün"},
     ("put", "/me/settings"): {"TimeZone": "Europe/Berlin"},
     ("put", "/users/{user}/profile"): {"Title": "grün"},

@@ -363,6 +363,8 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/messages/{id}/reactions/{emoji}", "delete"): [("/rooms/a/messages/1/reactions/x", b"", 401)],
         ("/rooms/{room}/messages/{id}/task", "put"): [("/rooms/a/messages/1/task", b"", 401)],
         ("/rooms/{room}/messages/{id}/task", "delete"): [("/rooms/a/messages/1/task", b"", 401)],
+        ("/rooms/{room}/messages/{id}/move", "post"): [("/rooms/a/messages/1/move", b"", 401)],
+        ("/rooms/{room}/messages/{id}/moved", "get"): [("/rooms/a/messages/1/moved", b"", 404)],
         ("/rooms/{room}/tasks", "get"): [("/rooms/a/tasks", b"", 200)],
         ("/me/tasks", "get"): [("/me/tasks", b"", 401)],
         ("/rooms/{room}/pins/{id}", "put"): [("/rooms/a/pins/1", b"", 401)],

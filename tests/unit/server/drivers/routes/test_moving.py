@@ -44,7 +44,7 @@ def test_a_moved_thread_keeps_its_authors_times_and_all_that_hangs_on_it(team: M
     assert team.ask("PATCH", f"/rooms/a/messages/{first}", team.bob, {"Message": "first!"}).is_success
     for path in (f"/rooms/a/messages/{root}/reactions/👍", f"/rooms/a/pins/{root}", f"/me/saved/a/{first}"):
         assert team.ask("PUT", path, team.bob).is_success
-    assert team.ask("PUT", f"/me/saved/a/{root}", team.bob, {"RemindAt": "2090-01-01T00:00:00Z"}).is_success
+    assert team.ask("PUT", f"/me/saved/a/{root}", team.bob, {"RemindAt": "2024-01-01T00:00:00Z"}).is_success
     assert team.ask("PUT", f"/rooms/a/messages/{root}/task", team.zoe, {"Assignee": "bob"}).is_success
     team.thread(team.zoe, root, Following=False)
     before = [team.get(id, "a") for id in (root, first, second)]
@@ -114,7 +114,7 @@ def test_old_links_lead_on_through_several_moves_for_those_who_may_read_the_targ
 
 def test_a_move_needs_the_right_to_the_message_and_to_the_target(team: Movers) -> None:
     ada, root = team.register("ada", Role="admin"), team.write(team.bob, "mine")
-    direct = team.ask("POST", "/me/direct", team.bob, {"Users": ["yan"]}).json()["Name"]
+    direct = team.ask("POST", "/direct", team.bob, {"Users": ["yan"]}).json()["Name"]
     team.commit(ChangeSettings.of({"Announcements": True}).command(b"b"))
     assert [
         code(team.move(team.yan, root, Room=NAME)),
