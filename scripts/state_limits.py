@@ -16,6 +16,7 @@ REFUSING = {
     "accounts.accounts.SESSIONS_MAX": "API tokens of one account, and as many logins; a further login ends another",
     "accounts.factors.PASSKEYS_MAX": "passkeys of one account",
     "accounts.factors.FREE_GUESSES_MAX": "wrong codes in a row; each further one waits, from a minute to an hour",
+    "accounts.renames.FORMER_NAMES_MAX": "former names of one account",
     "bots.bots.BOTS_MAX": "bots",
     "bots.bots.COMMANDS_MAX": "slash commands of one bot",
     "bots.options.SHORTCUTS_MAX": "shortcuts of one bot",

@@ -200,6 +200,8 @@ export class RaftChat extends Calls {
 
   /** The stream has delivered everything up to this ID. A later client takes it as `since`. */
   readonly position: number | null;
+  /** Tells the listeners of `reset` that what they have read is out of date, although the stream has no gap. */
+  outdate(reason: string): void;
   readonly epoch: number | null;
   readonly node: URL;
   readonly nodes: URL[];

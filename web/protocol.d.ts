@@ -351,6 +351,7 @@ export type Answers = {
     "users/{}/disable": null;
     "users/{}/enable": null;
     "users/{}/hooks/{}/take-over": null;
+    "users/{}/rename": null;
     "users/{}/reset-link": ResetLink;
     "users/{}/tokens": NewToken;
   };
@@ -442,6 +443,8 @@ export type AccountWithSessions = {
   ConfirmedEmail?: string;
   Bot?: boolean;
   DeletingMessages?: boolean;
+  Renaming?: RenameProgress;
+  FormerNames?: string[];
   Until?: string;
   Rooms?: string[];
   RoomsInTrash?: string[];
@@ -1973,6 +1976,10 @@ export type RemovalHeldBack = {
 export type RemovedFrame = {
   RoomName: string;
   Removed: boolean;
+};
+
+export type RenameProgress = {
+  Amended: number;
 };
 
 export type Repeat = {

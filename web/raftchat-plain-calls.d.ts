@@ -1762,6 +1762,36 @@ export class PlainCalls {
   }): Promise<api.Answers["DELETE"]["me/totp"]>;
 
   /**
+   * Rename an account. `POST /users/{user}/rename`
+   *
+   * For administrators. Its messages and the mentions of it show the new name at once. Logins, tokens and rooms
+   * stay, and the person is told. A former name stays reserved and leads to the account: in paths, at login, in a
+   * mention, and as `User` of a post. An account keeps at most 20.
+   *
+   * The leader then amends the stored messages. A stream tells them as `Changed`, and no hook or bot is called.
+   * Until that is done, `GET /users/{user}` has `Renaming`, and the account cannot be deleted (409
+   * `account_busy`).
+   */
+  renameUser(user: string, name: string): Promise<api.Answers["POST"]["users/{}/rename"]>;
+  /**
+   * Rename an account. `POST /users/{user}/rename`
+   *
+   * For administrators. Its messages and the mentions of it show the new name at once. Logins, tokens and rooms
+   * stay, and the person is told. A former name stays reserved and leads to the account: in paths, at login, in a
+   * mention, and as `User` of a post. An account keeps at most 20.
+   *
+   * The leader then amends the stored messages. A stream tells them as `Changed`, and no hook or bot is called.
+   * Until that is done, `GET /users/{user}` has `Renaming`, and the account cannot be deleted (409
+   * `account_busy`).
+   */
+  renameUser(options: {
+    /** The account's name, in any case. */
+    user: string;
+    /** At most 255 bytes of UTF-8. */
+    name: string;
+  }): Promise<api.Answers["POST"]["users/{}/rename"]>;
+
+  /**
    * Replace both tokens of a bot, and its signing secret if it has one. `POST /team/bots/{user}/tokens`
    *
    * For administrators. An API token may not do this. The tokens are shown only once, and do not expire. The old

@@ -104,6 +104,7 @@ export const PlainCalls = classOf({
   removePerson: ["DELETE", "rooms/{room}/people/{user}", {positional: ["room", "user"]}],
   removeTask: ["DELETE", "rooms/{room}/messages/{id}/task", {positional: ["room", "id"], takesAddress: true}],
   removeTotp: ["DELETE", "me/totp", {positional: ["password"], body: {password: "Password"}}],
+  renameUser: ["POST", "users/{user}/rename", {positional: ["user", "name"], body: {name: "Name"}}],
   renewBotTokens: ["POST", "team/bots/{name}/tokens", {positional: ["name"]}],
   replaceCertificates: ["POST", "team/certificates/replace", {body: {revoke: "Revoke"}}],
   replaceRecoveryCodes: ["POST", "me/recovery-codes", {positional: ["password"], body: {password: "Password"}}],

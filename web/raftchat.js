@@ -203,6 +203,11 @@ export class RaftChat extends Calls {
     return this.on("frame", (frame) => name in frame && listener(frame));
   }
 
+  // Tells the listeners of "reset" that what they have read is out of date, although the stream has no gap.
+  outdate(reason) {
+    this.#tell("reset", { Reason: reason, Epoch: this.epoch });
+  }
+
   // Turns a flag of /ws on or off. An open socket is replaced.
   setFlag(flag, isOn) {
     this.#stream.request(flag, isOn);
@@ -237,10 +242,10 @@ export class RaftChat extends Calls {
     this.#posts.wake();
   }
 
-  // The account's role has changed. The login and its stream go on.
+  // The account's role or name has changed. The login and its stream go on.
   #renew(account) {
     if (account.ID !== this.#account?.ID) return;
-    this.#account = { ...this.#account, Role: account.Role };
+    this.#account = { ...this.#account, Role: account.Role, User: account.User };
     this.#tell("account", this.#account, null);
   }
 

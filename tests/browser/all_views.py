@@ -321,7 +321,7 @@ def filled_pages(walker: Walker, team: Team) -> None:
 
 def users(walker: Walker, team: Team) -> None:
     walker.show("users")
-    for item in ("Logins and tokens", "Create reset link", "Reset password", "Disable", "Delete account"):
+    for item in ("Logins and tokens", "Create reset link", "Rename", "Reset password", "Disable", "Delete account"):
         walker.peek(f"#users tr:has-text('{MEMBER}') [aria-haspopup]", item)
     walker.show("cluster")
     walker.click("#invite-server", "#adding pre")

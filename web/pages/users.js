@@ -6,6 +6,7 @@ import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { foresee, showGrants } from "../people/grants.js";
 import { deleting, disabling } from "../people/leaver.js";
+import { renamePerson, renamingText } from "../people/rename.js";
 import { slots } from "../slots.js";
 import { findUsers } from "../state/lookups.js";
 import { isRefusal } from "../state/rights.js";
@@ -161,7 +162,7 @@ export class UsersPage {
     );
     if (signal.aborted) return;
     this.#found = found;
-    if (found.users?.some((user) => user.DeletingMessages)) setTimeout(() => signal.aborted || this.#load(), POLL_MS);
+    if (found.users?.some((user) => user.DeletingMessages || user.Renaming)) setTimeout(() => signal.aborted || this.#load(), POLL_MS);
     this.#draw();
   }
 
@@ -176,7 +177,8 @@ export class UsersPage {
     const { User, Role, Disabled, Bot } = user;
     const { promote, demote, admit, password, disable, enable, remove } = actions(this.#app.chat, User);
     const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action, User) });
-    if (Bot) return [{ label: t("Manage bots"), href: "#//bots" }, item(Disabled ? enable : { ...disable, explain: PAUSED })];
+    const rename = { label: t("Rename"), run: async () => (await renamePerson(this.#app, User)) && this.#load() };
+    if (Bot) return [{ label: t("Manage bots"), href: "#//bots" }, rename, item(Disabled ? enable : { ...disable, explain: PAUSED })];
     const showSessions = () => {
       this.#sessions.reset(User);
       this.#sessionsDialog.show();
@@ -189,7 +191,7 @@ export class UsersPage {
     const showLink = async () => (await import("../people/reset-link.js")).showResetLink(this.#app, User);
     const link = Disabled ? [] : [{ label: t("Create reset link"), run: () => this.#form.run(showLink) }];
     const grants = { label: /* Translators: They is one person. */ t("Tokens and invites they created"), run: () => this.#form.run(() => showGrants(this.#app, User)) };
-    return [{ label: t("Logins and tokens"), run: showSessions }, grants, ...link, ...(Role === "admin" ? [] : [access]), ...changes.map(item)];
+    return [{ label: t("Logins and tokens"), run: showSessions }, grants, ...link, rename, ...(Role === "admin" ? [] : [access]), ...changes.map(item)];
   }
 
   #row(user) {
@@ -202,6 +204,7 @@ export class UsersPage {
       <td>${user.Bot ? t("Bot") : roleText(Role)} ${Disabled && html`<span class="tag bad">${tc("state of an account", "Disabled")}</span>`}
         ${user.Until && html`<small>${untilText(user.Until)}</small>`}
         ${user.SecondFactor && html`<small>${t("Two-step login")}</small>`}
+        ${user.Renaming && html`<small>${renamingText(user.Renaming)}</small>`}
         ${DeletingMessages && html`<small>${t("Deleting messages…")}</small>`}</td>
       <td data-label=${/* Translators: A column: how many sessions an account has. */ t("Logins")}>${numberText(Sessions)}</td>
       <td data-label=${tc("date of joining", "Joined")}><time datetime=${CreatedAt} title=${fullText(created)}>${dateText(created)}</time></td>

@@ -28,6 +28,16 @@ function askAboutSuspendedGrants(app) {
 }
 
 /** @param {import("../app.js").App} app */
+function followRenames(app) {
+  let known = people.renames;
+  app.store.on("people", () => {
+    if (known === people.renames) return;
+    known = people.renames;
+    import("./after-rename.js").then(({ followRename }) => followRename(app)).catch(console.error);
+  });
+}
+
+/** @param {import("../app.js").App} app */
 export function mountPeople(app) {
   const { store } = app;
   const useForm = onDemand(app, async () => (await import("./profile-form.js")).mountProfileForm(app), { preloads: true });
@@ -36,6 +46,7 @@ export function mountPeople(app) {
   app.editProfile = () => useForm((show) => show());
   app.editStatus = () => useStatus(({ showStatus }) => showStatus(app));
   followOwnRole(app);
+  followRenames(app);
   askAboutSuspendedGrants(app);
 
   slots.pages.add({

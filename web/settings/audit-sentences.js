@@ -36,6 +36,7 @@ const WORDINGS = {
   "role admin by sign-on": ({ actor }) => tx("{actor} became an administrator through single sign-on.", { actor }),
   "role member by sign-on": ({ actor }) => tx("{actor} became a member through single sign-on.", { actor }),
   password: ({ actor, of }) => tx("{actor} set a new password for {user}.", { actor, user: of }),
+  "rename account": ({ actor, of }) => tx("{actor} renamed the account {user}.", { actor, user: of }),
   disable: ({ actor, of }) => tx("{actor} disabled the account {user}.", { actor, user: of }),
   "disable at end of access": ({ of }) => tx("The account {user} was disabled, because its access ended.", { user: of }),
   "disable by sign-on": ({ of }) => tx("The account {user} was disabled, because single sign-on no longer admits this person.", { user: of }),

@@ -32,6 +32,7 @@ export function hueOf(name) {
 
 export class People {
   revision = 0; // rises when something changes that messages or the sidebar show
+  renames = 0; // rises when a known account gets another name
   /** @type {Map<string, Row>} By `User`. */
   #rows = new Map();
   /** @type {Row[] | null} In order of the shown names. */
@@ -127,6 +128,8 @@ export class People {
   /** @param {Person[]} changed @param {string[]} removed */
   update(changed, removed = []) {
     let looksOther = removed.length > 0;
+    const leaving = new Set(removed.map((user) => this.get(user)?.ID));
+    if (changed.some(({ ID }) => leaving.has(ID))) this.renames += 1;
     for (const user of removed) this.#rows.delete(user);
     for (const person of changed) {
       const row = this.#rows.get(person.User);

@@ -371,7 +371,7 @@ export class Session {
     this.cache.empty();
     this.#unread.setOnline(true);
     this.loadRooms();
-    for (const { history } of this.#timelines) history.break(restored);
+    if (Reason !== "renamed") for (const { history } of this.#timelines) history.break(restored);
   }
 
   #restored(epoch) {

@@ -87,7 +87,8 @@ def _files_of(entry: _log.Entry) -> Iterable[str]:
     with suppress(ValueError):  # The state ignores the files of a malformed post, too.
         if entry.kind == KIND_EDIT:
             fields = orjson.loads(entry.value)
-            return sizes_of(pictures_of(fields.get("LinkPreview"))) if "Amends" in fields else []
+            adds_preview = "Amends" in fields and "Renamed" not in fields
+            return sizes_of(pictures_of(fields.get("LinkPreview"))) if adds_preview else []
         if entry.kind != KIND_PICTURE:
             members = members_in(entry.value)
             return sizes_of([*members.get("Files", []), *pictures_of(members.get("LinkPreview"))])

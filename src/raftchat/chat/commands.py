@@ -9,7 +9,8 @@ from typing import Annotated, Any, NamedTuple
 import orjson
 from msgspec import Meta, convert
 
-from raftchat.chat.messages.message import MEMBERS, Members, checked_text, fitting_record, members_of
+from raftchat.chat.errors import Refused
+from raftchat.chat.messages.message import MEMBERS, Members, checked_text, fields_of, fitting_record, members_of
 from raftchat.chat.retention.policy import Policy, limit_names
 from raftchat.config import Config
 
@@ -73,9 +74,11 @@ class MessageChange(NamedTuple):
     new_bots: tuple[int, ...] = ()
     """The bots that it mentions, and the text before did not. From feature level 4 on."""
     amends: int = 0
-    """Of an *amendment*, which only adds a link's preview: the entry whose text it repeats. From feature level 6 on."""
+    """Of an *amendment*, which adds a link's preview or renames accounts: the entry it repeats. From level 6 on."""
     is_call_line: bool = False
     """The message is the line of a built-in call, which only the cluster edits."""
+    renamed: int = 0
+    """Of an amendment that only renames accounts: the index of the last rename that it knows. From level 7 on."""
 
 
 def edit_message(
@@ -97,6 +100,16 @@ def edit_message(
     return Command(KIND_EDIT, key, fitting_record(orjson.dumps(head | fields), config))
 
 
+def rename_in_message(
+    key: bytes, message_id: int, by: int, amends: int, renamed: int, fields: Members, config: Config
+) -> Command:
+    """`by`: the pending rename's ID. `amends`, `renamed`: see `MessageChange`. Raises Refused if it is too long."""
+    if len(fields["Message"].encode()) > config.message_size_max_bytes:
+        raise Refused("message_too_long", "The new names make the message too long.")
+    head = {"ID": message_id, "By": by, "Amends": amends, "Renamed": renamed}
+    return Command(KIND_EDIT, key, fitting_record(orjson.dumps(head | fields_of(fields)), config))
+
+
 def delete_message(key: bytes, message_id: int, by: int) -> Command:
     """Has no effect if the message is gone or a quota is used up."""
     return Command(KIND_DELETE, key, orjson.dumps({"ID": message_id, "By": by}))
@@ -108,15 +121,18 @@ def parse_change(kind: int, key: bytes, value: bytes) -> MessageChange:
     given = _object(value)
     members: dict[str, type] = {"ID": int, "By": int}
     new_bots: tuple[int, ...] = ()
-    amends = 0
+    amends = renamed = 0
     if kind != KIND_DELETE:
         amends = convert(given.pop("Amends"), _Index) if "Amends" in given else 0
+        renamed = convert(given.pop("Renamed"), _Index) if amends and "Renamed" in given else 0
         new_bots = convert(given.pop("NewBots", ()), tuple[int, ...])
         members |= {name: MEMBERS[name] for name in members_of(given)} | {"User": str, "Message": str}
     if {name: type(member) for name, member in given.items()} != members or given["ID"] < 1 or given["By"] < 0:
         raise ValueError(f"a change of a message must have the fields {', '.join(members)}")
     about = given["ID"], given["By"], given.get("User", ""), given.get("Message")
-    return MessageChange(*about, "Streaming" in given, new_bots, amends, "BuiltInCall" in given)
+    return MessageChange(
+        *about, "Streaming" in given and not renamed, new_bots, amends, "BuiltInCall" in given, renamed
+    )
 
 
 def trim_json(trim: RoomTrim) -> bytes:

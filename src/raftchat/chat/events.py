@@ -86,6 +86,12 @@ class AccountCreated(NamedTuple):
     entry: Entry
 
 
+class AccountRenamed(NamedTuple):
+    """The journal has it too. No part has to handle it."""
+
+    account: int
+
+
 class MessagesRemoved(NamedTuple):
     """Retention removed a room's oldest messages, or all went with their room."""
 

@@ -23,6 +23,7 @@ from raftchat.chat.accounts.lapses import Lapses
 from raftchat.chat.accounts.markup import Markup
 from raftchat.chat.accounts.profiles import Profiles
 from raftchat.chat.accounts.purges import Purges
+from raftchat.chat.accounts.renames import Renames
 from raftchat.chat.accounts.renewals import Renewals
 from raftchat.chat.accounts.reset_links import ResetLinks
 from raftchat.chat.accounts.settings import SettingsOfPeople
@@ -206,6 +207,7 @@ class ChatState:
     notes: Notes
     mail_threads: MailThreads
     file_texts: FileTexts
+    renames: Renames
     lines: Lines
     moves: Moves
     migrations: Migrations

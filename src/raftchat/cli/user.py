@@ -114,6 +114,7 @@ def list_users(url: str, as_json: bool) -> None:
         name = f"{found['User']} ({found['DisplayName']})" if "DisplayName" in found else found["User"]
         name = f"{name}, {end_text(found['Until'])}" if "Until" in found else name
         name += ", second factor" * bool(found.get("SecondFactor"))
+        name += f", being renamed ({found['Renaming']['Amended']:,} messages done)" if "Renaming" in found else ""
         output.echo(f"{found['Role']:<8} {state:<9} {found['Sessions']:>8}  {found['CreatedAt']:<24}  {name}")
 
 
@@ -181,6 +182,20 @@ def disable(url: str, name: str, take_hooks: bool, delete_messages: bool) -> Non
             output.echo(f"The {_hook_text(hook)} {state}.")
         if not take_hooks and not delete_messages and any(hook["MayTake"] for hook in hooks):
             output.echo("To keep hooks working, run this again with --take-hooks.")
+
+
+@user.command(epilog=example("raft-chat user rename bob robert"))
+@api.url_option
+@click.argument("name")
+@click.argument("new_name")
+def rename(url: str, name: str, new_name: str) -> None:
+    """Give the account NAME another name.
+
+    Its messages and the mentions of it follow. Its logins, tokens and rooms stay, and nobody else gets the old name.
+    """
+    with api.exit_on_error(), lookalikes.hints(url, user=name):
+        api.send(url, f"{api.user_path(name)}/rename", "POST", {"Name": new_name})
+    output.echo(f"{name} is now {new_name}.")
 
 
 def _hook_text(hook: dict[str, Any]) -> str:

@@ -111,6 +111,7 @@ class JsonlReader:
                 raise ValueError("Until needs the Role external")
             person.factors = dict(line["Factors"]) if line.get("Factors") else None
             person.sections, person.mail = line.get("Sections"), line.get("Mail")
+            person.former_names = [text(name) for name in line.get("FormerNames") or ()]
             person.suspended = line.get("Suspended")
             person.types_slack_marks = line.get("Marks") == "slack"
             person.password_hash = text(line.get("PasswordHash"))

@@ -127,6 +127,7 @@ class Person:
     """When an external person's access ends."""
     mail: Any = None
     """The confirmed address and the choices about mail, as raft-chat's export has them. They may be malformed."""
+    former_names: list[str] = field(default_factory=list)
     suspended: Any = None
     """What a reset has suspended, as raft-chat's export has it. It may be malformed."""
     factors: dict[str, Any] | None = None

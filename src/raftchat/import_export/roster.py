@@ -23,6 +23,7 @@ from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, IMPORT_AD
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.markup import SetMarkup
 from raftchat.chat.accounts.names import check_account_name, guards
+from raftchat.chat.accounts.renames import ImportFormerName
 from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import quiet
@@ -179,6 +180,20 @@ class Roster:
             if (source, person.name) not in self.accounts and (account := known or self._register(person, hash_of)):
                 self.accounts[source, person.name] = bots_by_name[person.name] = account
                 self._add_profile(account, person)
+        # Last, because a former name must not take somebody's present one.
+        for source, person in everybody:
+            if (account := self.accounts.get((source, person.name))) is not None:
+                self._add_former_names(account, person)
+
+    def _add_former_names(self, account: Account, person: Person) -> None:
+        for name in person.former_names:
+            try:
+                check_account_name(name, self._log.config)
+            except Refused:
+                self._lose("former name of an account: invalid", account.name)
+            else:
+                former = ImportFormerName(account.id, name, guards(name))
+                self._log.commit(former.command(), "former name of an account", account.name)
 
     def _enabled_people(self, people: list[tuple[int, Person, Who]]) -> set[Who]:
         """Who may log in. If exports disagree, raft-chat's own decides; otherwise one removal is enough."""
@@ -352,7 +367,7 @@ class Roster:
         if (found := self._authors.get((name, is_program))) is None:
             found = _readable(name)
             like = self._state.accounts.guards(found)
-            if like is not None and (is_program or like.name != found):
+            if like is not None and (is_program or not like.has_name(found)):
                 variants = _variants(f"{_cut(found, 20)} ({'hook' if is_program else 'guest'})")
                 found = next(one for one in variants if self._state.accounts.guards(one) is None)
             if found != name:

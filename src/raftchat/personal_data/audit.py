@@ -11,7 +11,7 @@ ABOUT_ACCOUNT = re.compile(
     r"(register|role|move sign-on from) .+|password|disable( at end of access| by sign-on)?"
     r"|enable( by sign-on)?|delete( messages)?|session|revoke|change profile|remove avatar|(un)?link sign-on"
     r"|(create|mail|revoke|log in by) reset link|remove second factors|guess codes|remove mail address"
-    r"|get reset link by mail"
+    r"|get reset link by mail|rename account"
 )
 """The actions whose `of` is an account. That of any other may be a room or a group with the same name."""
 _BY_THE_ACCOUNT = ("register by invite", "log in by reset link")
@@ -31,8 +31,9 @@ def records(subject: Subject) -> Rows:
 
 def _row(subject: Subject, record: AuditRecord) -> Row | None:
     """Return what the account may learn of a record, or None. Other people's addresses and rooms are left out."""
-    name = subject.account.name
-    if name not in (record.by, record.of, record.values.get("User")):
+    named = (record.by, record.of, record.values.get("User"))
+    name = next((each for each in named if subject.state.renames.meant(subject.account, each, record.id)), None)
+    if name is None:
         return None
     what = record.what.partition(" and end token ")[0]  # The rest lists other people's tokens.
     is_link_use = what.startswith(_BY_THE_ACCOUNT)

@@ -7,6 +7,7 @@ from itertools import islice, product
 
 import orjson
 
+from raftchat.chat.accounts.present_names import with_present_names
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.chat.conversation.polls import OPTION_EMOJI, option_emoji, poll_in
@@ -29,7 +30,7 @@ def messages(subject: Subject) -> Rows:
     """Yield the account's messages with their present text, the oldest first, in every room that still stores them."""
     state, account = subject.state, subject.account
     # Messages below the account's ID are a guest's or a deleted namesake's.
-    search = EveryMatch(subject.reader, state, query.written_by(account.name, account.id))
+    search = EveryMatch(subject.reader, state, query.written_by([account.name, *account.former], account.id))
     with closing(search.steps()) as steps:
         yield from steps
     for id in search.ids():
@@ -54,8 +55,10 @@ def _live_message(subject: Subject, id: int) -> tuple[bytes, Row]:
     if not posts or posts[0].kind != KIND_POST or not state.may_be_live(posts[0].key, id):
         return b"", {}
     if (change := state.changes.of(id)) is not None:
-        return posts[0].key, orjson.loads(render_edited(reader, id, change))
-    return posts[0].key, {"ID": id, "PostedAt": time_text(posts[0].time_ms), **orjson.loads(b"{%b}" % posts[0].value)}
+        fields = orjson.loads(render_edited(reader, id, change))
+    else:
+        fields = {"ID": id, "PostedAt": time_text(posts[0].time_ms), **orjson.loads(b"{%b}" % posts[0].value)}
+    return posts[0].key, with_present_names(state, posts[0].key, id, fields)
 
 
 def scheduled(subject: Subject) -> Rows:

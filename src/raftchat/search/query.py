@@ -115,22 +115,35 @@ class Query:
 
 def mentions_of(account: Account) -> Query:
     """Return a query for others' mentions of the account or of everybody, since the account has existed."""
-    return Query([_mentioning(account.name, "here", "all")], account.id, not_by=account.name)
+    return Query([_mentioning(account.name, *account.former, "here", "all")], account.id, not_by=account.name)
 
 
 def naming(account: Account, keys: Iterable[bytes], after: int, *others: str) -> Query:
     """Return a query for others' mentions of the account, its groups or `others`, in these rooms above an ID."""
     wanted = in_rooms(keys, max(account.id, after + 1))
-    return Query([_mentioning(account.name, *others), *wanted.clauses], wanted.first_id, not_by=account.name)
+    return Query(
+        [_mentioning(account.name, *account.former, *others), *wanted.clauses], wanted.first_id, not_by=account.name
+    )
 
 
-def written_by(name: str, first_id: int) -> Query:
-    """Return a query for an author's messages from an ID on. It also finds names that differ in case or accents."""
-    return Query([Clause((_author(name),))], first_id)
+def written_by(names: Iterable[str], first_id: int) -> Query:
+    """Return a query for these authors' messages from an ID on. It also finds names that differ in case or accents."""
+    return Query([Clause(tuple(map(_author, names)))], first_id)
+
+
+def naming_any(account: Account, names: Sequence[str], words: Sequence[str] = ()) -> Query:
+    """Return a query for messages, newer than the account, with one of these authors or mentions, or of the words."""
+    in_text = (pattern for pattern in map(words_of, words) if pattern.strip())
+    return Query([Clause((*map(_author, names), *_mentioning(*names).patterns, *in_text))], account.id)
 
 
 def in_rooms(keys: Iterable[bytes], first_id: int) -> Query:
     return Query([Clause(tuple(field_term(b":r", key, folds=True) for key in sorted(keys)))], first_id)
+
+
+def stored_names(state: ChatState, account: Account) -> list[str]:
+    """The names that messages store for an account: its present one, and the former ones during a rename."""
+    return [account.name, *account.former] if account.id in state.renames.pending else [account.name]
 
 
 def _mentioning(*names: str) -> Clause:
@@ -300,9 +313,12 @@ class _Parser:
         return self._account
 
     def _authors(self, value: str) -> list[bytes]:
-        names = {self._me().name} if value.lower() == "me" else {value, value.removeprefix("@")}
-        if value.lower() != "me":
-            names.update(account.name for account in self._shown_as(value))
+        if value.lower() == "me":
+            names, accounts = set(), [self._me()]
+        else:
+            names, named = {value, value.removeprefix("@")}, self.resolve(value.removeprefix("@"))
+            accounts = [named] if named else self._shown_as(value)
+        names.update(name for account in accounts for name in stored_names(self._state, account))
         return [_author(name) for name in sorted(names)]
 
     def _shown_as(self, value: str) -> list[Account]:
@@ -331,7 +347,9 @@ class _Parser:
         if value.lower() != "me":
             name = value.removeprefix("@")
             account = self._state.accounts.named(name)
-            names = [account.name] if account else [name, *(each.name for each in self._shown_as(name))]
+            names = (
+                stored_names(self._state, account) if account else [name, *(each.name for each in self._shown_as(name))]
+            )
             self._query.clauses.append(_mentioning(*names)._replace(negated=negated))
         elif negated:
             self._query.clauses.append(mentions_of(self._me()).clauses[0]._replace(negated=True))

@@ -78,6 +78,7 @@ from raftchat.server.jobs.outgoing.sender import Sender
 from raftchat.server.jobs.purging import Purging
 from raftchat.server.jobs.push.devices import Devices
 from raftchat.server.jobs.reachability.watch import Reachability
+from raftchat.server.jobs.renaming import Renaming
 from raftchat.server.jobs.restart_turns.keeper import TurnKeeper, TurnWatch
 from raftchat.server.jobs.timer.accounts import AccountDuties
 from raftchat.server.jobs.timer.answers import AnswerDuties
@@ -103,6 +104,7 @@ class _Job(Protocol):
 _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     Purging: "deleting an account's messages",
     Moving: "moving messages",
+    Renaming: "renaming an account in its messages",
     Refreshing: "renewing sign-ons",
     HealthWatch: "checking the cluster's health",
     Alarm: "watching for outages",
@@ -131,6 +133,7 @@ _COPYING = "keeping files in the bucket"
 _WRITING_UNASKED = (
     Purging,
     Moving,
+    Renaming,
     Refreshing,
     HealthWatch,
     AccountDuties,

@@ -71,6 +71,7 @@ from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.move_commands import next_copies, orders_to_move, principal_of_copy
 from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
+from tests.support.chat.random_renames import about_renames
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 from tests.support.chat.settings import random_change
 from tests.support.chat.task_commands import about_tasks
@@ -173,6 +174,7 @@ class FullStory(Story):
         groups += [lambda: about_nudges(random, self.state, self.account, self.key)] * 2 * (level >= 7)
         groups += [lambda: about_notes(random, self.state, self.key, self.account)] * 2 * (level >= 7)
         groups += [lambda: about_file_texts(random, self.state, self.key)] * 2 * (level >= 7)
+        groups += [self._renames] * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)
         groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
         groups += [lambda: about_bucket(random, self.state)] * 2 * (level >= 6)
@@ -256,6 +258,9 @@ class FullStory(Story):
         target = self.random.choice(ROOMS)
         parent = self.random.choice([entry.index for entry in self.log.posts(target)][-6:] or [0])
         return orders_to_move(self.account, self.key, id, target, parent) if (id := self._message()) else []
+
+    def _renames(self):
+        return about_renames(self.random, self.state, self.account, self.by, self.key, self._message())
 
     def _votes(self):
         poll = polls.new_poll(TEXT, ["yes", "no"], multiple=False)

@@ -43,6 +43,7 @@ SAMPLES |= {"Emoji": "👍", "Password": "not the password", "q": "hello", "time
 SAMPLES |= {name: {"ID": "participant"} for name in ("InCall", "LeaveCall", "CallFailed")}
 BODIES = {
     "put /team/calls": {"BuiltIn": True},
+    "post /users/{user}/rename": {"Name": "noor"},
     "put /users/{user}/role": {"Role": "external"},
     "post /invites": {"Role": "external", "Rooms": ["hall"], "Until": TOMORROW},
     "put /me/writing": {"Marks": "slack"},

@@ -93,6 +93,7 @@ ARGUMENTS = {
     "calls set": ["--built-in"],
     "dismiss": [HOSTILE],
     "user unlink": [HOSTILE],
+    "user rename": [HOSTILE, "noor"],
     "user role": [HOSTILE, "admin"],
     **{key: [HOSTILE] for key in ["room private", "room public", "room restore", "room members", "token login"]},
     **{

@@ -121,6 +121,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/team/factors"): {"Required": "nobody"},
     ("post", "/me/tokens"): {"Label": "grün"},
     ("post", "/users/{user}/tokens"): {"Label": "grün"},
+    ("post", "/users/{user}/rename"): {"Name": "noor"},
     ("put", "/users/{user}/role"): {"Role": "member"},
     ("put", "/users/{user}/password"): {"Password": PASSWORD},
 }

@@ -58,6 +58,7 @@ SETTINGS = {
     "Register.user": both(Brought("accounts/zoe")),
     "Register.role SetRole.role": both(Brought("accounts/zoe/Role", "admin")),
     "Register.hash": (LACKS, Reported("field user.password")),
+    "Rename.user ImportFormerName.user EndRename": both(LACKS),
     "Disable Enable": both(Brought("accounts/gone/Disabled")),
     "AddToRoom RemoveFromRoom": both(Brought("accounts/yan/Role", "external")),
     "Register.until_ms SetRole.until_ms": (Brought("accounts/yan/Until", LATE), LACKS),

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import heapq
 from bisect import bisect_left, bisect_right, insort
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from enum import StrEnum
 from itertools import takewhile
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -266,6 +266,11 @@ def _missing_guards(account: Account) -> list[str]:
         return []
 
 
+def _looks_like(account: Account, name: str) -> bool:
+    """Whether `name` is how somebody may type the account's name, or a former one."""
+    return names.looks(name) in map(names.looks, (account.name, *account.former))
+
+
 def _values_of(given: AccountAct, entry: Entry) -> Values:
     """What the command sets, for the audit log."""
     match given:
@@ -304,6 +309,7 @@ class Accounts(Part):
         """The guards of groups, which share their names with accounts. Set and stored by `team/groups.py`."""
         self._by_id: dict[int, Account] = {}
         self._by_skeleton: dict[str, Account] = {}
+        self._by_former_name: dict[str, Account] = {}
         self._typed: dict[str, list[Account]] = {}
         """Accounts by their `_missing_guards`. In no snapshot, and absent from other versions, so the effect of a
         command must not depend on it."""
@@ -335,7 +341,9 @@ class Accounts(Part):
         return list(takewhile(lambda account: account.id > account_id, reversed(self._by_id.values())))
 
     def named(self, name: str) -> Account | None:
-        """The account of that name, ignoring case. Confusable names do not match. `name` may be any text."""
+        """The account of that name or former name, ignoring case. Confusable names do not match. Takes any text."""
+        if name in self._by_former_name:
+            return self._by_former_name[name]
         if not name.isascii():
             # The stored skeleton may be from another version of Unicode, but all nodes must find the same account.
             at = bisect_left(self._names, (name,))
@@ -344,7 +352,7 @@ class Accounts(Part):
         account = self._folded(name)
         if account is None or account.name == name:
             return account
-        return account if names.looks(account.name) == names.looks(name) else None
+        return account if _looks_like(account, name) else None
 
     def author_of(self, message_id: int, fields: Mapping[str, Any]) -> Account | None:
         """The account that wrote a message, if it still exists. The fields may be malformed."""
@@ -358,7 +366,9 @@ class Accounts(Part):
         except Refused:
             return None
         account = self._by_skeleton.get(folded)
-        return account if account is not None and account.guards[0] == folded else None
+        if account is None or account.guards[0] == folded:
+            return account
+        return account if any(guards[0] == folded for guards in account.former.values()) else None
 
     def guards(self, name: str) -> Account | None:
         """The account that `name` could be mistaken for. `name` must pass `check_user`."""
@@ -369,6 +379,10 @@ class Accounts(Part):
     def is_guarded(self, guard: str) -> bool:
         """Whether an account or a group has this skeleton."""
         return guard in self._by_skeleton or guard in self.reserved
+
+    def are_free_for(self, account: Account, guards: Iterable[str]) -> bool:
+        """Whether no other account and no group has one of these skeletons."""
+        return all(self._by_skeleton.get(guard, account) is account and guard not in self.reserved for guard in guards)
 
     def is_taken(self, name: str) -> bool:
         """Whether a new account or group of this name could be mistaken for another. It must pass `check_user`."""
@@ -383,8 +397,7 @@ class Accounts(Part):
             typed = names.alike(name)
         except Refused:
             return None
-        look = names.looks(name)
-        found = [account for account in self._guarding(typed) if names.looks(account.name) == look]
+        found = [account for account in self._guarding(typed) if _looks_like(account, name)]
         return found[0] if len(found) == 1 else None
 
     def begins_name(self, text: str) -> bool:
@@ -530,13 +543,42 @@ class Accounts(Part):
 
     def _add(self, account: Account) -> None:
         self._by_id[account.id] = account
+        self._list_name(account)
+        self.admins += account.is_admin
+
+    def _list_name(self, account: Account) -> None:
         for guard in account.guards:
             self._by_skeleton[guard] = account
         for guard in _missing_guards(account):
             self._typed.setdefault(guard, []).append(account)
         insort(self._names, (account.name, account.id))
         self._alike = None
-        self.admins += account.is_admin
+
+    def _unlist_name(self, account: Account) -> None:
+        """Its guards stay reserved."""
+        for guard in _missing_guards(account):
+            self._typed[guard].remove(account)
+            if not self._typed[guard]:
+                del self._typed[guard]
+        del self._names[bisect_left(self._names, (account.name, account.id))]
+        self._alike = None
+
+    def rename(self, account: Account, name: str, guards: tuple[str, ...]) -> None:
+        """The caller has checked `are_free_for`."""
+        self._unlist_name(account)
+        self.add_former_name(account, account.name, account.guards)
+        if name in account.former:
+            guards = account.former.pop(name)
+            del self._by_former_name[name]
+        account.name, account.guards = name, guards
+        self._list_name(account)
+        self.revision += 1
+
+    def add_former_name(self, account: Account, name: str, guards: tuple[str, ...]) -> None:
+        """The caller has checked `are_free_for`."""
+        self._by_skeleton |= dict.fromkeys(account.former.setdefault(name, guards), account)
+        self._by_former_name[name] = account
+        self._alike = None
 
     def _password(self, index: int, time_ms: int, given: SetPassword) -> str | None:
         account = self._by_id[given.account]
@@ -570,14 +612,11 @@ class Accounts(Part):
             return refusal
         # Code that still holds the object sees it as disabled.
         account = self._by_id.pop(given.account)
-        for guard in account.guards:
+        for guard in set(account.guards).union(*account.former.values()):
             del self._by_skeleton[guard]
-        for guard in _missing_guards(account):
-            self._typed[guard].remove(account)
-            if not self._typed[guard]:
-                del self._typed[guard]
-        del self._names[bisect_left(self._names, (account.name, account.id))]
-        self._alike = None
+        for name in account.former:
+            del self._by_former_name[name]
+        self._unlist_name(account)
         self.revision += 1
         return None
 

@@ -50,6 +50,8 @@ class Alert(StrEnum):
     """The provider kept refusing the person. Only administrators get this alert. From feature level 6 on."""
     GRANTS_SUSPENDED = "suspend grants"
     """By a reset. From feature level 7 on."""
+    RENAMED = "rename account"
+    """From feature level 7 on."""
 
 
 class Alerting(NamedTuple):

@@ -37,7 +37,7 @@ class Downloads(Part):
     def asked_ms(self, state: ChatState, account: Account, id: int) -> int | None:
         """Return the log time at which the account asked for the download with this ID, or None if it did not."""
         found = state.audit.records(id - 1, id + 1) if account.id < id <= state.applied_index else ()
-        return next((each.time_ms for each in found if (each.what, each.by) == (_WHAT, account.name)), None)
+        return next((each.time_ms for each in found if each.what == _WHAT and account.has_name(each.by)), None)
 
     @command(KIND_DOWNLOAD, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:

@@ -18,6 +18,7 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
     AccountExported,
+    AccountRenamed,
     Budget,
     MessageDeleted,
     MessageExported,
@@ -186,6 +187,11 @@ class Files(TablePart):
             self.references.add(entry.key, entry.index, digest, size_bytes)
             self.end_upload(digest, None if author is None else author.id)
         self.enforce(state, entry.key, state.vacuum.first_budget(state))
+
+    @on(AccountRenamed)
+    def _outdate_avatars(self, state: ChatState, renamed: AccountRenamed) -> None:
+        """Clients get them by name."""
+        self.pictures_revision += renamed.account in self.pictures
 
     @on(PolicyChanged)
     def _follow_policy(self, state: ChatState, changed: PolicyChanged) -> None:

@@ -8,6 +8,7 @@ from typing import Protocol
 
 import orjson
 
+from raftchat.chat.accounts.present_names import page_with_present_names
 from raftchat.chat.compact_json import compact_json
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.change_rows import Change
@@ -33,6 +34,8 @@ def render_messages(
     """
     changes = state.changes.among(key, sorted(ids)) if state.changes.in_room(key) else None
     stored = render_with_edits(changes, reader, ids) if changes else reader.page(ids)
+    if state.renames.pending:
+        stored = page_with_present_names(state, key, stored)
     page = state.conversation.decorated(key, stored, name_of or partial(name_json, state))
     return with_tasks(state, key, ids, page) if key in state.tasks.rooms else page
 

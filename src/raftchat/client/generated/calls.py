@@ -1087,6 +1087,22 @@ class PlainCalls(AddressCalls):
         """
         await self._call("DELETE", "/me/totp", body={"Password": password})
 
+    async def rename_user(self, user: str, name: str) -> None:
+        """Rename an account. `POST /users/{user}/rename`
+
+        For administrators. Its messages and the mentions of it show the new name at once. Logins, tokens and
+        rooms stay, and the person is told. A former name stays reserved and leads to the account: in paths, at
+        login, in a mention, and as `User` of a post. An account keeps at most 20.
+
+        The leader then amends the stored messages. A stream tells them as `Changed`, and no hook or bot is
+        called. Until that is done, `GET /users/{user}` has `Renaming`, and the account cannot be deleted (409
+        `account_busy`).
+
+        - `user`: The account's name, in any case.
+        - `name`: At most 255 bytes of UTF-8.
+        """
+        await self._call("POST", f"/users/{_segment(user)}/rename", body={"Name": name})
+
     async def renew_bot_tokens(self, name: str) -> Bot:
         """Replace both tokens of a bot, and its signing secret if it has one. `POST /team/bots/{user}/tokens`
 

@@ -7,7 +7,6 @@ Its place is not in the log. A new leader searches from the newest message again
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 from collections.abc import Callable
 from functools import partial
@@ -17,20 +16,16 @@ import msgspec
 from raftchat.chat.accounts.purges import Purge, end_purge
 from raftchat.chat.commands import Command, delete_message, edit_message
 from raftchat.chat.team.built_in_calls import CallSummary
-from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.search import query
-from raftchat.search.find import Found, Search
-from raftchat.server.core.http.problems import Problem, failed_change, no_leader
+from raftchat.search.find import Found
+from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.time_slices import TimeSlices
+from raftchat.server.jobs.message_walk import batches_of, commit_batch, leads
 
 log = logging.getLogger(__name__)
 
-_BATCH = 200
-_BATCH_PAUSE_S = 0.05
-"""Each deletion is a frame for every reader of its room, and sockets that fall behind are cut off."""
 _POLL_S = 0.5
 _RETRY_S = 5.0
 
@@ -47,23 +42,20 @@ class Purging:
         """For one worker of each node."""
         while True:
             await asyncio.sleep(_POLL_S)
-            while self._leads and (purge := self._next()):
+            while leads(self._services) and (purge := self._next()):
                 try:
                     with self._postponed.on_error(purge.id):
                         await self._finish(purge)
                 except Problem as problem:
-                    if self._leads:
+                    if leads(self._services):
                         log.warning("The deletion of an account's messages waits: %s", problem.code)
                         await asyncio.sleep(_RETRY_S)
 
     def _next(self) -> Purge | None:
-        purges = self._services.replica.state.purges.by_id.values()
+        state = self._services.replica.state
+        # Until a rename is done, a search for the account's name misses some of its messages.
+        purges = (purge for purge in state.purges.by_id.values() if purge.account not in state.renames.pending)
         return next((purge for purge in purges if purge.id not in self._postponed), None)
-
-    @property
-    def _leads(self) -> bool:
-        services = self._services
-        return services.replica.replayed and services.is_ready and services.link.leads
 
     async def _finish(self, purge: Purge) -> None:
         services, self._deleted = self._services, 0
@@ -74,12 +66,12 @@ class Purging:
         account = services.replica.state.accounts.by_id.get(purge.account)
         if account is not None and account.disabled:
             await self._delete_between(purge, purge.id, services.replica.applied_index + 1)
-        await self._commit([end_purge(purge.id)])
+        await commit_batch(self._services, [end_purge(purge.id)])
         log.info("Deleted an account's messages", extra={"of": purge.user, "messages": self._deleted})
 
     async def _delete_between(self, purge: Purge, first_id: int, before: int) -> None:
         # The index folds names: it finds Zoé for Zoe. So each hit is checked.
-        await self._delete(purge, query.written_by(purge.user, first_id), before, purge.is_by_account)
+        await self._delete(purge, query.written_by([purge.user], first_id), before, purge.is_by_account)
         if purge.hooks:
             rooms, first_hook = {room.encode() for _, room in purge.hooks}, min(id for id, _ in purge.hooks)
             rooms |= self._services.replica.state.moves.targets
@@ -109,34 +101,11 @@ class Purging:
     ) -> int:
         """Commit the command for each message found that has one. Returns their number."""
         replica, count = self._services.replica, 0
-        while found := await self._find(wanted, before):
+        async for found in batches_of(self._services, wanted, before):
             with reading():
                 stored = ((one, replica.stored_fields(one.key, one.id)) for one in found)
                 due = [command for one, fields in stored if fields and (command := command_for(one, fields))]
             if due:
-                await self._commit(due)
+                await commit_batch(self._services, due)
                 count += len(due)
-                await asyncio.sleep(_BATCH_PAUSE_S)
-            before = found[-1].id
         return count
-
-    async def _find(self, wanted: query.Query, before: int) -> list[Found]:
-        replica = self._services.replica
-        with reading():
-            search = Search(replica.reader, replica.state, wanted, lambda _: True, before=before, limit=_BATCH)
-            # Not in the queue of searches: this one has no time limit, and would hold up all others.
-            slices = TimeSlices(self._services.clock_s)
-            with contextlib.closing(search.steps()) as steps:
-                for _ in steps:
-                    await slices.pause_if_due()
-        return search.found()
-
-    async def _commit(self, commands: list[Command]) -> None:
-        if not self._leads:
-            raise no_leader()
-        services, outcomes = self._services, asyncio.Queue[Outcome]()
-        for command in commands:
-            services.link.propose(services.pack(*command), outcomes.put_nowait)
-        for _ in commands:
-            if isinstance(outcome := await outcomes.get(), Failure):
-                raise failed_change(outcome)

@@ -160,7 +160,7 @@ def require_name(services: Services, name: str, session: Session | None) -> None
     if services.auth == "open":
         return
     if session is not None:
-        if name != session.account.name:
+        if not session.account.has_name(name):
             raise Problem("user_not_yours", "User must be the name of your account, or be left out.")
     elif services.replica.state.accounts.guards(name) is not None:
         raise Problem(

@@ -253,7 +253,8 @@ def _admitted_value(services: Services, session: Session | None, room: bytes, ne
 
 
 def _author(session: Session | None, new: NewPost) -> str:
-    if new.user is not None:
+    # A program may still send its account's former name.
+    if new.user is not None and not (session and new.user in session.account.former):
         return new.user
     if session is None:
         raise login_required()

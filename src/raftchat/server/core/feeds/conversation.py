@@ -13,7 +13,7 @@ class ChangedFrame(Frame):
     meaning = (
         "a message as it is now, because its reactions, pin, replies or task changed. After `since` it comes once"
         " for each such message. `Index` is where to resume; it can equal that of the frame before. Every socket gets"
-        " it for a message that gets its `LinkPreview` after it was posted."
+        " it for a message that gets its `LinkPreview` after it was posted, or names a renamed account."
         f" From {CROWD} reactions on, a message's further ones are merged as for `Reacted`."
     )
     room_name: str

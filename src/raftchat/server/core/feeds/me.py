@@ -1,4 +1,4 @@
-"""An account's records of rooms, and its role.
+"""An account's records of rooms, and its role and name.
 
 A record counts unread messages, which takes time. So each socket has a task that sends the records that are due.
 """
@@ -36,7 +36,7 @@ class MyRoomFrame(Frame):
 
 
 class AccountFrame(Frame):
-    meaning = "the answer of `GET /me`, because the role changed while the socket was open."
+    meaning = "the answer of `GET /me`, because the role or the name changed while the socket was open."
     account: Me
 
 
@@ -63,7 +63,9 @@ class MeFeed(AccountFeed):
     def logged_in(self, subscription: Subscription, session: Session) -> None:
         super().logged_in(subscription, session)
         due = self._due[subscription] = _Due()
-        due.task = subscription.start(self._follow(subscription, session, session.account.role, due))
+        due.task = subscription.start(
+            self._follow(subscription, session, (session.account.role, session.account.name), due)
+        )
 
     def closed(self, subscription: Subscription) -> None:
         super().closed(subscription)
@@ -90,7 +92,7 @@ class MeFeed(AccountFeed):
                     for key in (key for key in state.rooms if state.may_read(account, key)):
                         if state.rooms[key].last_id > state.my_rooms.record(account, key).read_id:
                             self.send_record(each, key)
-        # A role may have changed.
+        # A role or a name may have changed.
         if state.accounts.revision != self._revision:
             self._revision = state.accounts.revision
             for due in self._due.values():
@@ -102,7 +104,7 @@ class MeFeed(AccountFeed):
             for each in self._due:
                 self.send_record(each, key)
 
-    async def _follow(self, subscription: Subscription, session: Session, role: Role, due: _Due) -> None:
+    async def _follow(self, subscription: Subscription, session: Session, told: tuple[Role, str], due: _Due) -> None:
         account = session.account
         due.rooms.update(self._services.replica.state.my_rooms.changed_after(account.id, subscription.since))
         due.rooms.update(self._services.replica.state.done_marks.changed_after(account.id, subscription.since))
@@ -110,8 +112,8 @@ class MeFeed(AccountFeed):
             await subscription.history_sent()
             while True:
                 due.woken.clear()
-                if account.role is not role:
-                    role = account.role
+                if (account.role, account.name) != told:
+                    told = account.role, account.name
                     subscription.send(AccountFrame(me_of(self._services.replica.state, session)))
                 await self._send_records(subscription, session, due.rooms)
                 await due.woken.wait()

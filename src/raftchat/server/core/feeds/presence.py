@@ -175,6 +175,10 @@ class PresenceFeed(DirectoryFeed):
         gone = [id for id, since_s in self._absent_s.items() if since_s <= now_s - INTERVAL_S]
         self._left_s |= dict.fromkeys(gone, now_s)
         self._send([self.online.pop(id) for id in gone], online=False)
+        known = self._replica.state.accounts.by_id
+        # A renamed account leaves, and arrives under its new name.
+        renamed = [id for id, name in self.online.items() if id in known and known[id].name != name]
+        self._send([self.online.pop(id) for id in renamed], online=False)
         self._holds = False
         self._arrive(listed)
         super().tick()

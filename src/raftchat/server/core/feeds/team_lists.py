@@ -8,6 +8,7 @@ import orjson
 import xxhash
 
 from raftchat.chat.accounts.externals import ExternalChanged
+from raftchat.chat.events import AccountRenamed
 from raftchat.chat.team.emoji import EmojiChanged
 from raftchat.chat.team.groups import GroupsChanged
 from raftchat.server.core.feeds.feed import Feed, Subscription
@@ -82,10 +83,12 @@ class _ListFeed(Feed, abstract=True):
 
 class GroupsFeed(_ListFeed):
     flag, frames, event = "groups", (GroupsFrame,), GroupsChanged
-    events = (GroupsChanged, ExternalChanged)
+    events = (GroupsChanged, ExternalChanged, AccountRenamed)
 
     def applied(self, applied: Slice) -> None:
         super().applied(applied)
+        if applied.events(AccountRenamed):
+            self._body = None
         if changed := {each.account for each in applied.events(ExternalChanged)}:
             for each in list(self._subscriptions):
                 if each.login.session is not None and each.login.session.account.id in changed:

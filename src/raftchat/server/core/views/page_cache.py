@@ -13,6 +13,7 @@ from itertools import islice
 from typing import Final
 
 from raftchat.chat.conversation.store import Changed, ReactionsHidden
+from raftchat.chat.events import AccountRenamed
 from raftchat.chat.rooms.room import Room
 from raftchat.server.core.services.applying.applied import Slice, Stage
 from raftchat.server.core.services.applying.replica import Replica
@@ -58,7 +59,7 @@ class PageCache:
                 self.changed(key, None if changes.is_deleted(number) else number)
             for each in applied.events(Changed):
                 self.changed(each.key, each.id)
-            if any(True for _ in applied.events(ReactionsHidden)):
+            if applied.events(ReactionsHidden) or applied.events(AccountRenamed):
                 self._clear()
 
         replica.subscribe(outdate, Stage.FIRST, recover=self._clear)

@@ -20,6 +20,7 @@ from typing import Any
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.conversation.mentions import EVERYBODY
+from raftchat.chat.events import AccountRenamed
 from raftchat.chat.rooms.room import Room
 from raftchat.log.authors import EVERYONE, NAME_BITS, SKIPPED, STRANGER, Names
 from raftchat.search.keywords import KeywordIndex
@@ -203,6 +204,10 @@ class Tails:
         return tail
 
     def _note_changes(self, applied: Slice) -> None:
+        for renamed in applied.events(AccountRenamed):
+            if (account := self._replica.state.accounts.by_id.get(renamed.account)) is not None:
+                self._names.add(account.name.encode())
+                self._drop_all()
         for entry in applied.edits:
             key, number = self._replica.state.changes.message_of(entry)
             tail = self._by_key.get(key)

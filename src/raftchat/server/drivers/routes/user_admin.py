@@ -43,6 +43,10 @@ _GRANTS = "`GET /users/{user}/grants` tells what else stops, and what goes on wo
 _NEEDS_LOGIN = "An API token cannot do this to an administrator."
 
 
+class RenameProgress(Shape):
+    amended: Annotated[int, Rule("How many messages are done.")]
+
+
 class AccountWithSessions(AccountShape):
     sessions: int
     display_name: str | UnsetType = UNSET
@@ -54,6 +58,8 @@ class AccountWithSessions(AccountShape):
     ] = UNSET
     bot: Annotated[bool | UnsetType, Rule("Only for a bot.")] = UNSET
     deleting_messages: Annotated[bool | UnsetType, Rule("Only while its messages are being deleted.")] = UNSET
+    renaming: Annotated[RenameProgress | UnsetType, Rule("Only while its messages are amended after a rename.")] = UNSET
+    former_names: Annotated[list[str] | UnsetType, Rule("Only if it has any. They lead to it.")] = UNSET
     until: EndOfAccess = UNSET
     rooms: Annotated[list[str] | UnsetType, Rule("Only for an external account: its rooms, but for direct ones.")] = (
         UNSET
@@ -183,6 +189,8 @@ def _shown(services: Services, account: Account) -> AccountWithSessions:
         confirmed_email=state.mailboxes.of(account.id).address or UNSET,
         bot=account.is_bot or UNSET,
         deleting_messages=deleting,
+        renaming=RenameProgress(rename.amended) if (rename := state.renames.pending.get(account.id)) else UNSET,
+        former_names=list(account.former) or UNSET,
         until=end_of_access(account.until_ms),
         second_factor=state.factors.is_on(account.id) or UNSET,
         rooms=_rooms_of(state, account) if account.is_external else UNSET,

@@ -79,6 +79,14 @@ def _event_text(alert: Alert, detail: str, words: Markdown) -> str:
     }[alert]
 
 
+def _rename_text(name: str, words: Markdown) -> str:
+    return words.t(
+        "An administrator renamed your account to {name}. Your messages show the new name, and you log in with it."
+        " Your password, rooms and tokens stay as they are.",
+        name=as_text(name),
+    )
+
+
 def _sign_up_text(name: str, pending: Pending, words: Markdown) -> str:
     return "🔐 " + words.t(
         "Single sign-on created the member's account {name} for the provider's user {user}. If that is one of your"
@@ -179,6 +187,8 @@ class AccountDuties:
             state, accounts[pending.account]
         ):
             return [], partial(alert_text, pending)
+        if pending.alert is Alert.RENAMED:
+            return [pending.account], partial(_rename_text, accounts[pending.account].name)
         if pending.alert not in (Alert.SIGNED_UP, Alert.SUSPENDED, Alert.MAIL_SERVER_SET):
             return [pending.account], partial(alert_text, pending)
         admins = [id for id, account in accounts.items() if account.is_admin and not account.disabled]

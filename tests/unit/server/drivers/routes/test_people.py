@@ -143,7 +143,7 @@ def test_a_leaver_gets_no_direct_messages_and_an_administrator_takes_over_the_ho
 def test_one_act_deletes_all_of_a_spammers_messages_and_nobody_elses(
     office: Office, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(purging, "_BATCH", 4)
+    monkeypatch.setattr("raftchat.server.jobs.message_walk._BATCH", 4)
     monkeypatch.setattr(purging, "_POLL_S", 0.01)
     office.say("hall", *["spam"] * 9, user="yan")
     office.say("hall", "by another", user="yán")

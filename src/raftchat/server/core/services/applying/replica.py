@@ -13,7 +13,7 @@ from array import array
 from bisect import insort
 from collections.abc import Callable, Sequence, Sized
 from contextlib import AbstractContextManager
-from functools import lru_cache
+from functools import lru_cache, partial
 from operator import attrgetter
 from typing import Any, Protocol
 
@@ -21,6 +21,7 @@ import orjson
 
 from raftchat._log import Entry, LogError, Mapped, suspects
 from raftchat.chat import apply
+from raftchat.chat.accounts.present_names import with_present_names
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.expired_threads import ExpiredThreads
 from raftchat.chat.conversation.store import Changed
@@ -126,8 +127,8 @@ class Replica(SliceLoop):
         self._tickets = 0
         self._sending = faults.contained("sending messages to sockets", self._close_all_sockets)
         self.subscribe(self._decide, Stage.ANSWERS, posts_too=pending)
-        # Names never change, and IDs are not used again.
-        self._name_of = lru_cache(maxsize=8192)(lambda account: name_json(self.state, account))
+        # IDs are not used again, so a name is valid until the next rename.
+        self._name_of = lru_cache(maxsize=8192)(lambda _, account: name_json(self.state, account))
 
     @property
     def is_readable(self) -> bool:
@@ -340,7 +341,7 @@ class Replica(SliceLoop):
 
     def messages(self, key: bytes, ids: Sequence[int]) -> bytes:
         """A JSON array of these live messages of a room, as they are served. Raises the log's read errors."""
-        return render_messages(self.state, self.reader, key, ids, self._name_of)
+        return render_messages(self.state, self.reader, key, ids, partial(self._name_of, self.state.renames.last_id))
 
     def message(self, key: bytes, message_id: int) -> bytes | None:
         """One of `messages`; None if the room has no such live message."""
@@ -365,8 +366,13 @@ class Replica(SliceLoop):
     def stored_fields(self, key: bytes, message_id: int) -> dict[str, Any] | None:
         """A message's stored members after its last edit; None if the room has no such live message.
 
-        Raises the log's read errors.
+        It has the present names of renamed accounts. Raises the log's read errors.
         """
+        fields = self.fields_in_log(key, message_id)
+        return fields and with_present_names(self.state, key, message_id, fields)
+
+    def fields_in_log(self, key: bytes, message_id: int) -> dict[str, Any] | None:
+        """Like `stored_fields`, but with the former names that a pending rename has yet to amend."""
         room, change = self.state.room(key), self.state.changes.of(message_id)
         if room is None or not max(1, room.floor) <= message_id <= room.last_id or (change and change.deleted):
             return None

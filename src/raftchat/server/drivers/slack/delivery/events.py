@@ -224,7 +224,7 @@ class Events:
     def _edited(self, entry: Entry) -> Json | None:
         room, edit = entry.key, orjson.loads(entry.value)
         stored = self._replica.stored_fields(room, edit["ID"])
-        if stored is None or _unamended(stored) != _unamended(fields_of(edit)):
+        if stored is None or "Renamed" in edit or _unamended(stored) != _unamended(fields_of(edit)):
             return None
         # A late preview is no event. It stands in only for the edit that it amends, if compaction has dropped that.
         if (amends := edit.get("Amends")) and (amends == edit["ID"] or self._replica.entries(amends, amends, 0)):

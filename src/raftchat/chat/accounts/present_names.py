@@ -1,0 +1,144 @@
+"""Gives a message the present names of the accounts whose rename is pending (`renames.py`).
+
+Readers and the leader's amendments use the same function. So a message looks the same before and after its amendment.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+import orjson
+
+from raftchat.chat.accounts.accounts import WITHOUT_ACCOUNT, Account
+from raftchat.chat.conversation.escaping import as_mention, as_text
+from raftchat.chat.conversation.mentions import MENTIONS_MAX, fitting, mentions_in
+from raftchat.chat.team.built_in_calls import CallSummary
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+_Fields = dict[str, Any]
+_IN_WORD = r"A-Za-z0-9_@\u00c0-\u052f\-"
+"""Not all letters: Chinese and Japanese put no space beside a name."""
+_TOKEN = "zqxrenamed"
+"""Stands for a name while a text is parsed, followed by two digits."""
+
+
+def page_with_present_names(state: ChatState, key: bytes, page: bytes) -> bytes:
+    """`with_present_names` for a JSON array of messages, each with its `ID`."""
+    return orjson.dumps([with_present_names(state, key, each["ID"], each) for each in orjson.loads(page)])
+
+
+def with_present_names(state: ChatState, key: bytes, message_id: int, fields: _Fields) -> _Fields:
+    """Return the stored fields of a message as they are after all pending renames. The argument is not changed."""
+    for account in state.renames.pending:
+        if account < message_id:
+            fields = _Names(state, account, state.changes.version_of(message_id)).applied_to(key, message_id, fields)
+    return fields
+
+
+class _Names:
+    """What one account's names mean in a message whose stored form is that of the entry `version`."""
+
+    def __init__(self, state: ChatState, account: int, version: int) -> None:
+        self._state, self._account = state, state.accounts.by_id[account]
+        self._of_others = {name for name, index in state.renames.acquired.get(account, {}).items() if version < index}
+        self._former = [name for name in self._account.former if name not in self._of_others]
+
+    def applied_to(self, key: bytes, message_id: int, stored: _Fields) -> _Fields:
+        fields = dict(stored)
+        if WITHOUT_ACCOUNT.isdisjoint(stored):
+            if stored["User"] in self._of_others:
+                fields["NoAccount"] = True
+            elif stored["User"] in self._former:
+                fields["User"] = self._account.name
+        mentions = stored.get("Mentions", [])
+        if (present := self._listed(mentions)) != mentions:
+            fields["Mentions"] = fitting(present)
+            if not present:
+                del fields["Mentions"]
+        if "BuiltInCall" in stored:
+            fields |= self._call_line(stored["BuiltInCall"])
+        elif "Reminder" in stored:
+            fields["Message"] = self._reminder(stored["Message"])
+        is_listed = any(name in mentions for name in self._former)
+        if "@" in stored["Message"] and (is_listed or self._may_name_outsider(key, message_id, stored)):
+            fields["Message"] = with_mentions_renamed(self._state, fields["Message"], self._account, self._former)
+        return fields
+
+    def _listed(self, names: list[str]) -> list[str]:
+        """A namesake leaves a list of accounts, in which the name would now mean this one."""
+        return [self._account.name if name in self._former else name for name in names if name not in self._of_others]
+
+    def _may_name_outsider(self, key: bytes, message_id: int, fields: _Fields) -> bool:
+        """Whether the text may mention the account although `Mentions` does not, which lists only the room's readers.
+
+        An external writer must not learn the new name of somebody whose former name they guessed.
+        """
+        if key not in self._state.access.rooms and not self._account.is_external:
+            return False
+        author = self._state.accounts.author_of(message_id, fields)
+        return author is None or not author.is_external
+
+    def _call_line(self, member: object) -> _Fields:
+        with suppress(ValueError):
+            old = msgspec.convert(member, CallSummary)
+            people, declined = old.people and self._listed(old.people), self._listed(old.declined or []) or None
+            if (new := CallSummary(old.state, people, old.seconds, declined)) != old:
+                return new.to_members() | {"Message": new.text()}
+        return {}
+
+    def _reminder(self, text: str) -> str:
+        """Rename people in the first line of a notice about a message. The person's own note follows that line."""
+        heading, line_break, note = text.partition("\n")
+        # The present name is matched too, since it may contain a former one.
+        names = sorted(map(as_text, (self._account.name, *self._former)), key=len, reverse=True)
+        parts = re.split(rf"(?<![{_IN_WORD}#.])(?:{'|'.join(map(re.escape, names))})(?!\.?[{_IN_WORD}])", heading)
+        return as_text(self._account.name).join(parts) + line_break + note
+
+
+def with_mentions_renamed(state: ChatState, text: str, account: Account, former: list[str]) -> str:
+    """Return the text with the account's present name in each mention of one of these former names.
+
+    The parser gives no positions. So each candidate is replaced by a token, and the parser says which tokens are
+    mentions: not those in code, in a mail address, or at the beginning of somebody else's longer name.
+    """
+    if not former or _TOKEN in text or len(parts := _candidates(tuple(former)).split(text, MENTIONS_MAX)) == 1:
+        return text
+    typed_as = {f"{_TOKEN}{number:02}": typed for number, typed in enumerate(parts[1::2])}
+    accounts, groups, size = state.accounts, state.groups, len(_TOKEN) + 2
+
+    def restored(typed: str) -> str:
+        return _unescaped(typed_as[typed[:size]]) + typed[size:] if typed[:size] in typed_as else typed
+
+    def name_of(typed: str) -> str | None:
+        return typed if accounts.resolve(restored(typed)) or groups.resolve(restored(typed)) else None
+
+    def begins_name(typed: str) -> bool:
+        return accounts.begins_name(restored(typed)) or groups.begins_name(restored(typed))
+
+    parts[1::2] = (f"@{token}" for token in typed_as)
+    found = mentions_in("".join(parts), name_of, begins_name, quotes_too=True)
+    parts[1::2] = (as_mention(account.name) if token in found else f"@{typed}" for token, typed in typed_as.items())
+    return "".join(parts)
+
+
+@lru_cache(maxsize=64)
+def _candidates(names: tuple[str, ...]) -> re.Pattern[str]:
+    """Matches `@` and one of the names as people type it: in any case, with escapes, and with any quote or hyphen."""
+
+    def pattern(char: str) -> str:
+        alike = next((each for each in ("'’‘`´", '"“”', "-‐‑–—", " \xa0") if char in each), char)
+        return re.escape(char) if char.isalnum() else rf"\\?[{re.escape(alike)}]"
+
+    longest_first = sorted(names, key=len, reverse=True)
+    either = "|".join("".join(map(pattern, name)) for name in longest_first)
+    return re.compile(rf"@({either})", re.IGNORECASE)
+
+
+def _unescaped(typed: str) -> str:
+    return re.sub(r"\\(\W|_)", r"\1", typed)

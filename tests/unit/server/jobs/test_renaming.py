@@ -1,0 +1,226 @@
+"""Renaming an account: its messages and mentions follow at once, and nobody else's become its own."""
+
+import json
+
+import pytest
+
+from raftchat.chat.accounts.account_commands import Role, set_role
+from raftchat.chat.accounts.present_names import with_mentions_renamed
+from raftchat.chat.accounts.renames import FORMER_NAMES_MAX, rename
+from raftchat.chat.commands import KIND_POST, Command, rename_in_message
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.team.built_in_calls import CallSummary
+from raftchat.config import Config
+from raftchat.server.jobs import message_walk, renaming
+from raftchat.server.jobs.timer import accounts as account_duties
+from tests.support.server.people import FAST, PASSWORD, member
+from tests.support.server.team import ADMIN, Office
+from tests.support.server.worker import running
+from tests.support.waiting import wait_for
+
+
+class Registry(Office):
+    """zoe administers. The leader's job waits for `finish`."""
+
+    may_amend = False
+
+    def rename(self, user, name):
+        return self.ask("POST", f"/users/{user}/rename", self.zoe, {"Name": name})
+
+    def renamed(self, user, name):
+        answer = self.rename(user, name)
+        assert answer.status_code == 204, answer.text
+
+    def finish(self):
+        self.may_amend = True
+        wait_for("the messages are amended", lambda: not self.state.renames.pending)
+        self.may_amend = False
+
+    def stored(self, user, text, room="a", **members):
+        self.commit(Command(KIND_POST, room.encode(), encode_post(user, text, members)))
+        return self.state.rooms[room.encode()].last_id
+
+    def page(self, room="a"):
+        return self.ask("GET", f"/rooms/{room}", self.zoe).json()
+
+    def page_before_and_after(self, room="a"):
+        """The page, which the amendments must not change."""
+        before = self.page(room)
+        self.finish()
+        assert self.page(room) == before
+        return before
+
+    def may_edit(self, token, id):
+        return self.ask("PATCH", f"/rooms/a/messages/{id}", token, {"Message": "edited"}).is_success
+
+    def found(self, query):
+        return [each["Post"]["ID"] for each in self.ask("GET", f"/search?q={query}", self.zoe).json()]
+
+
+@pytest.fixture
+def team(tmp_path, monkeypatch):
+    monkeypatch.setattr(renaming, "_POLL_S", 0.005)
+    monkeypatch.setattr(account_duties, "_LOOK_S", 0.02)
+    monkeypatch.setattr(message_walk, "_BATCH_PAUSE_S", 0)
+    monkeypatch.setattr(message_walk, "_BATCH", 3)
+    teams = []
+    monkeypatch.setattr(renaming, "leads", lambda _: any(each.may_amend for each in teams))
+    with running(tmp_path, config=FAST) as worker:
+        teams.append(team := Registry(worker))
+        team.commit(set_role(team.account("zoe"), Role.ADMIN, ADMIN))
+        yield team
+
+
+def test_messages_mentions_and_reactions_show_the_new_name_at_once(team):
+    own = [team.write(team.yan, f"number {number}") for number in range(7)]
+    mention = team.write(team.bob, "ask @Yan, not `@yan` or yan")
+    assert team.ask("PUT", f"/rooms/a/messages/{mention}/reactions/👍", team.yan).is_success
+    team.page()
+    team.renamed("yan", "noor")
+    assert team.found("from:noor") == team.found("from:yan") == own[::-1]
+    *written, asking = team.page_before_and_after()
+    assert [(each["User"], each.get("EditedAt")) for each in written] == [("noor", None)] * 7
+    assert (asking["Message"], asking["Mentions"]) == ("ask @noor, not `@yan` or yan", ["noor"])
+    assert asking["Reactions"][0]["Users"] == ["noor"]
+    assert team.found("from:noor") == own[::-1]
+    assert team.found("mentions:noor") == [mention]
+    assert (mention, "mention", False) in team.inbox(team.yan)
+    assert team.mine("Mentions")["a"] == 1
+
+
+@pytest.mark.parametrize("names", [["noor"], ["noor", "ines"], ["noor", "yan"], ["Yan"]])
+@pytest.mark.parametrize("is_done", [False, True])
+def test_a_person_owns_their_messages_and_no_others(team, names, is_done):
+    own, namesake = team.write(team.yan, "mine"), member(team.worker, "noor")
+    others = [team.write(namesake, "of a deleted account"), team.stored("noor", "of a hook", Hook={"ID": 1})]
+    others += [team.stored(name, "of a guest", Guest=True) for name in ("noor", "yan")]
+    stale = team.write(team.bob, "hello @noor")
+    assert team.ask("DELETE", "/users/noor", team.zoe).status_code == 204
+    for name in names:
+        team.renamed("yan", name)
+    later = team.write(team.yan, "mine too")
+    page = {each["ID"]: each for each in (team.page_before_and_after() if is_done else team.page())}
+    assert [page[id]["User"] for id in (own, later, *others)] == [names[-1]] * 2 + ["noor"] * 3 + ["yan"]
+    assert (page[stale]["Message"], page[stale].get("Mentions")) == (
+        "hello @noor",
+        None if "noor" in names else ["noor"],
+    )
+    assert [team.may_edit(team.yan, id) for id in (own, later, *others)] == [True] * 2 + [False] * 4
+
+
+def test_a_message_that_is_older_than_the_account_keeps_its_name(team):
+    old = team.stored("kim", "before @kim", Mentions=["kim"])
+    kim = member(team.worker, "kim")
+    team.renamed("kim", "noor")
+    assert [(each["User"], each["Message"]) for each in team.page_before_and_after()] == [("kim", "before @kim")]
+    assert not team.may_edit(kim, old)
+
+
+def test_an_amendment_keeps_the_time_of_an_edit_and_works_in_an_archived_room(team):
+    assert team.may_edit(team.yan, team.write(team.yan, "first"))
+    (edited,) = team.page()
+    assert team.ask("PUT", "/rooms/a/settings", team.zoe, {"Archived": True}).is_success
+    team.renamed("yan", "noor")
+    assert team.page_before_and_after() == [edited | {"User": "noor"}]
+
+
+@pytest.mark.parametrize("meanwhile", ["edit", "rename"])
+def test_an_amendment_is_void_after_an_edit_or_another_rename(team, meanwhile):
+    id = team.write(team.yan, "first")
+    team.renamed("yan", "noor")
+    last = team.state.renames.last_id
+    amendment = rename_in_message(b"a", id, last, id, last, {"User": "noor", "Message": "stale"}, Config())
+    assert team.may_edit(team.yan, id) if meanwhile == "edit" else team.rename("bob", "rob").is_success
+    team.commit(amendment)
+    assert team.page()[0]["Message"] == ("edited" if meanwhile == "edit" else "first")
+
+
+def test_lines_of_calls_reminders_and_mentions_of_outsiders_follow(team):
+    line = CallSummary("ended", ["zoe", "yan"], 5)
+    team.stored("zoe", line.text(), "vault", **line.to_members())
+    team.stored("zoe", "📞 Missed call", "vault", **CallSummary("missed", declined=["yan"]).to_members())
+    team.stored("bot", "Reminder of a message by yan in #yan\nyan", "vault", Reminder={"RoomName": "a", "ID": 1})
+    team.write(team.zoe, "@bob is not here", "vault")
+    team.renamed("yan", "yan li")
+    team.renamed("bob", "rob")
+    _, ended, missed, reminder, outsider = team.page_before_and_after("vault")
+    assert (ended["Message"], ended["BuiltInCall"]["People"]) == ("📞 Call: zoe, yan li · 5 s", ["zoe", "yan li"])
+    assert missed["BuiltInCall"]["Declined"] == ["yan li"]
+    assert reminder["Message"] == "Reminder of a message by yan li in #yan\nyan"
+    assert (outsider["Message"], outsider.get("Mentions")) == ("@rob is not here", None)
+
+
+def test_a_former_name_leads_to_the_account_and_is_nobody_elses_until_that_is_deleted(team):
+    team.renamed("yan", "noor")
+    team.write(team.yan, "from a program", User="yan")
+    team.write(team.bob, "@yan")
+    assert [(each["User"], each.get("Mentions")) for each in team.page()] == [("noor", None), ("bob", ["noor"])]
+    assert team.ask("GET", "/users/YAN", team.zoe).json()["FormerNames"] == ["yan"]
+    assert team.ask("POST", "/login", body={"User": "yan", "Password": PASSWORD}).json()["User"] == "noor"
+    assert team.rename("bob", "Yan").json()["code"] == "name_taken"
+    assert team.ask("POST", "/users", team.zoe, {"User": "yan", "Password": PASSWORD}).json()["code"] == "name_taken"
+    team.worker.client.cookies.clear()
+    assert team.ask("POST", "/rooms/a", body={"User": "yan", "Message": "x"}).json()["code"] == "name_registered"
+    assert team.ask("DELETE", "/users/noor", team.zoe).json()["code"] == "account_busy"
+    team.finish()
+    assert team.ask("DELETE", "/users/noor", team.zoe).status_code == 204
+    team.renamed("bob", "yan")
+
+
+def test_only_an_administrator_renames_and_only_to_a_valid_free_name(team):
+    assert team.ask("POST", "/users/yan/rename", team.yan, {"Name": "noor"}).json()["code"] == "admin_only"
+    assert team.ask("PUT", "/team/groups/crew", team.zoe, {"Users": ["yan"]}).is_success
+    refused = [team.rename(*names).json()["code"] for names in (("yan", "crew"), ("yan", " x"), ("kim", "x"))]
+    assert refused == ["name_taken", "user_space", "account_not_found"]
+    team.commit(
+        *(
+            rename(team.account("yan"), f"yan-{letter}", ADMIN)
+            for letter in "abcdefghjkmnopqrstuvwxyz"[:FORMER_NAMES_MAX]
+        )
+    )
+    assert team.rename("yan", "noor").json()["code"] == "too_many_names"
+    team.renamed("yan", "yan")
+
+
+def test_sockets_get_the_new_name_and_no_edit_and_the_person_is_told(team):
+    id = team.write(team.yan, "hello")
+    assert team.ask("PUT", "/team/groups/crew", team.zoe, {"Users": ["yan"]}).is_success
+    assert team.ask("GET", "/team/groups", team.zoe).json()[0]["Users"] == ["yan"]
+    with team.socket(team.yan, "?me=true") as socket:
+        team.wait_subscribed(1)
+        team.renamed("yan", "noor")
+        assert team.ask("GET", "/users/noor", team.zoe).json()["Renaming"] == {"Amended": 0}
+        team.finish()
+        frames = {}
+        while not frames.keys() >= {"Account", "Changed", "Post"}:
+            frames |= json.loads(socket.recv(timeout=20))
+    assert (frames["Account"]["User"], frames["Changed"]["ID"], frames["Changed"]["User"]) == ("noor", id, "noor")
+    assert "Edited" not in frames
+    assert frames["Post"]["Message"].startswith("An administrator renamed your account to noor.")
+    assert team.ask("GET", "/team/groups", team.zoe).json()[0]["Users"] == ["noor"]
+
+
+def test_a_purge_waits_for_a_rename_and_spares_a_namesakes_messages(team):
+    team.write(team.yan, "spam")
+    team.write(member(team.worker, "noor"), "kept")
+    assert team.ask("DELETE", "/users/noor", team.zoe).status_code == 204
+    team.renamed("yan", "noor")
+    assert team.ask("DELETE", "/users/noor/messages", team.zoe).status_code == 204
+    assert team.rename("noor", "ines").json()["code"] == "account_busy"
+    team.finish()
+    wait_for("the purge has ended", lambda: not team.state.purges)
+    assert team.texts(team.zoe, "a") == ["kept"]
+
+
+def test_only_real_mentions_in_a_text_are_renamed(team):
+    member(team.worker, "yan li")
+    team.renamed("yan", "o'neil")
+    team.renamed("yan", "new*name")
+    account = team.state.accounts.named("yan")
+    examples = {
+        "@yan, *@YAN* and @o’neil!": r"@new\*name, *@new\*name* and @new\*name!",
+        "> @yan\n@yanさん": "> @new\\*name\n@new\\*nameさん",
+    }
+    kept = ["@yan li", "@yannick @yan.li", "a@yan", "`@yan`", "```\n@yan\n```", r"\@yan", "https://x.example/@yan"]
+    for text, wanted in (examples | {text: text for text in kept}).items():
+        assert with_mentions_renamed(team.state, text, account, list(account.former)) == wanted
