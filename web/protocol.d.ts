@@ -248,6 +248,7 @@ export type Answers = {
     "users/{}": AccountWithSessions;
     "users/{}/availability": Availability;
     "users/{}/grants": Grant[];
+    "users/{}/holdings": Holdings;
     "users/{}/hooks": AccountHook[];
     "users/{}/sessions": ListedSession[];
     "users/{}/sole-rooms": SoleRoom[];
@@ -350,6 +351,7 @@ export type Answers = {
     "users": Account;
     "users/{}/disable": null;
     "users/{}/enable": null;
+    "users/{}/handover": Holdings;
     "users/{}/hooks/{}/take-over": null;
     "users/{}/rename": null;
     "users/{}/reset-link": ResetLink;
@@ -1012,6 +1014,7 @@ export type GrantedTurn = {
 export type Group = {
   Name: string;
   Users: string[];
+  Owners?: string[];
 };
 
 export type GroupsFrame = {
@@ -1049,6 +1052,16 @@ export type HeartbeatFrame = {
   Heartbeat: number;
 };
 
+export type HeldInRoom = {
+  RoomName: string;
+  Private: boolean;
+  Owner: boolean;
+  Hooks: number;
+  Reminders: number;
+  Tasks: number;
+  To?: string;
+};
+
 export type HelloFrame = {
   Hello: StreamStart;
 };
@@ -1065,6 +1078,11 @@ export type Hint = {
 
 export type HintFrame = {
   Hint: Hint;
+};
+
+export type Holdings = {
+  Rooms: HeldInRoom[];
+  Groups: string[];
 };
 
 export type Hook = {
@@ -1449,13 +1467,13 @@ export type MemberPing = {
 };
 
 export type MemberRights = {
-  Rooms: boolean;
   Invites: boolean;
   Emoji: boolean;
 };
 
 export type MemberRightsFrame = {
   MemberRights: MemberRights;
+  OwnRooms: string[];
 };
 
 export type MemberUpgrade = {
@@ -1753,7 +1771,6 @@ export type OtherHistory = {
 };
 
 export type OwnRights = {
-  Rooms: boolean;
   Invites: boolean;
   Emoji: boolean;
   OwnRooms: string[];

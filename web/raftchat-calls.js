@@ -95,9 +95,13 @@ export class Calls extends PlainCalls {
 
   // ---- groups, the team's emoji, and calls
 
-  /** Sets the people of a group. Null removes the group. @param {string} name @param {string[] | null} users */
-  setGroup(name, users) {
-    return this.#call(users ? "PUT" : "DELETE", `team/groups/${part(name)}`, users ? { Users: users } : undefined);
+  /**
+   * Sets the people of a group, its owners, or both. With neither, it removes the group.
+   * @param {string} name @param {string[] | null} users @param {{ owners?: string[] }} [options]
+   */
+  setGroup(name, users, { owners } = {}) {
+    const path = `team/groups/${part(name)}`;
+    return users || owners ? this.#call("PUT", path, { Users: users ?? undefined, Owners: owners }) : this.#call("DELETE", path);
   }
 
   callService() {

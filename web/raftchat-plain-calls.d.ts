@@ -20,16 +20,16 @@ export class PlainCalls {
    * Add a colleague to a public room. `PUT /rooms/{room}/people/{user}`
    *
    * For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have
-   * `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only administrators add an
-   * external person, who can then read the room's whole history.
+   * `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only its owners and
+   * administrators add an external person, who can then read the room's whole history.
    */
   addPerson(room: string, user: string): Promise<api.Answers["PUT"]["rooms/{}/people/{}"]>;
   /**
    * Add a colleague to a public room. `PUT /rooms/{room}/people/{user}`
    *
    * For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have
-   * `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only administrators add an
-   * external person, who can then read the room's whole history.
+   * `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only its owners and
+   * administrators add an external person, who can then read the room's whole history.
    */
   addPerson(options: {
     room: string;
@@ -906,14 +906,16 @@ export class PlainCalls {
    * Disable an account. `POST /users/{user}/disable`
    *
    * For administrators. All its sessions end, it cannot log in, and its hooks are suspended. `GET
-   * /users/{user}/grants` tells what else stops, and what goes on working.
+   * /users/{user}/grants` tells what else stops, and what goes on working. Administrators are told if it leaves
+   * anything behind that `POST /users/{user}/handover` would hand over.
    */
   disableUser(user: string): Promise<api.Answers["POST"]["users/{}/disable"]>;
   /**
    * Disable an account. `POST /users/{user}/disable`
    *
    * For administrators. All its sessions end, it cannot log in, and its hooks are suspended. `GET
-   * /users/{user}/grants` tells what else stops, and what goes on working.
+   * /users/{user}/grants` tells what else stops, and what goes on working. Administrators are told if it leaves
+   * anything behind that `POST /users/{user}/handover` would hand over.
    */
   disableUser(options: {
     /** The account's name, in any case. */
@@ -1113,12 +1115,61 @@ export class PlainCalls {
   groups(): Promise<api.Answers["GET"]["team/groups"]>;
 
   /**
+   * Hand over what an account alone looks after. `POST /users/{user}/handover`
+   *
+   * For administrators. An API token may not do this. Call it before disabling the account, so that its hooks miss
+   * no post. Nobody is added to a private room: what is in a room where the successor cannot read or post goes to
+   * another owner, or else to the private room's longest-standing member. Whoever gets something is told. Hooks
+   * keep their URLs and secrets. After a failure, repeat the request to hand over the rest.
+   */
+  handOver(user: string, to: string): Promise<api.Answers["POST"]["users/{}/handover"]>;
+  /**
+   * Hand over what an account alone looks after. `POST /users/{user}/handover`
+   *
+   * For administrators. An API token may not do this. Call it before disabling the account, so that its hooks miss
+   * no post. Nobody is added to a private room: what is in a room where the successor cannot read or post goes to
+   * another owner, or else to the private room's longest-standing member. Whoever gets something is told. Hooks
+   * keep their URLs and secrets. After a failure, repeat the request to hand over the rest.
+   */
+  handOver(options: {
+    /** The account's name, in any case. */
+    user: string;
+    /** The successor's name. */
+    to: string;
+  }): Promise<api.Answers["POST"]["users/{}/handover"]>;
+
+  /**
    * Whether the cluster is healthy, and what to do if not. `GET /team/health`
    *
    * Open until there is an administrator, then for administrators. The status is 200 whatever the verdict. A node
    * without a leader answers from what it knows.
    */
   health(): Promise<api.Answers["GET"]["team/health"]>;
+
+  /**
+   * What an account alone looks after: rooms, groups, hooks, reminders and open tasks. `GET
+   * /users/{user}/holdings`
+   *
+   * For administrators. It leaves out private reminders, scheduled messages, rooms in the trash, the tasks and
+   * reminders of direct rooms, and hooks that a reset has suspended. None of these is handed over.
+   */
+  holdings(user: string, options?: {
+    /** A successor, to see who would get what. */
+    to?: string;
+  }): Promise<api.Answers["GET"]["users/{}/holdings"]>;
+  /**
+   * What an account alone looks after: rooms, groups, hooks, reminders and open tasks. `GET
+   * /users/{user}/holdings`
+   *
+   * For administrators. It leaves out private reminders, scheduled messages, rooms in the trash, the tasks and
+   * reminders of direct rooms, and hooks that a reset has suspended. None of these is handed over.
+   */
+  holdings(options: {
+    /** The account's name, in any case. */
+    user: string;
+    /** A successor, to see who would get what. */
+    to?: string;
+  }): Promise<api.Answers["GET"]["users/{}/holdings"]>;
 
   /**
    * Whether outgoing hooks send, and where they may. `GET /hooks/outgoing`
@@ -1207,13 +1258,13 @@ export class PlainCalls {
   me(): Promise<api.Answers["GET"]["me"]>;
 
   /**
-   * One member of a private room. `GET /rooms/{room}/members/{user}`
+   * One member of a private room, or one owner of a public one. `GET /rooms/{room}/members/{user}`
    *
    * An account that is not in the room: 404 `not_a_member`.
    */
   member(room: string, user: string): Promise<api.Answers["GET"]["rooms/{}/members/{}"]>;
   /**
-   * One member of a private room. `GET /rooms/{room}/members/{user}`
+   * One member of a private room, or one owner of a public one. `GET /rooms/{room}/members/{user}`
    *
    * An account that is not in the room: 404 `not_a_member`.
    */
@@ -1231,14 +1282,14 @@ export class PlainCalls {
   memberRights(): Promise<api.Answers["GET"]["team/member-rights"]>;
 
   /**
-   * The members of a private room. `GET /rooms/{room}/members`
+   * The members of a private room, or the owners of a public one. `GET /rooms/{room}/members`
    *
    * For its members and for administrators. For others there is no such room. Administrators can also do this
    * while the room is in the trash.
    */
   members(room: string): Promise<api.Answers["GET"]["rooms/{}/members"]>;
   /**
-   * The members of a private room. `GET /rooms/{room}/members`
+   * The members of a private room, or the owners of a public one. `GET /rooms/{room}/members`
    *
    * For its members and for administrators. For others there is no such room. Administrators can also do this
    * while the room is in the trash.
@@ -1362,7 +1413,7 @@ export class PlainCalls {
   myMail(): Promise<api.Answers["GET"]["me/mail"]>;
 
   /**
-   * What the team's switches for members let the account do. `GET /me/rights`
+   * What the team's switches for members let the account do, and what it owns. `GET /me/rights`
    *
    * For external people and bots, all are off. Administrators may do all of it either way.
    */
@@ -1708,13 +1759,15 @@ export class PlainCalls {
   /**
    * Take a public room away from an external person or a bot. `DELETE /rooms/{room}/people/{user}`
    *
-   * For administrators. Also for a room in the trash. Other people leave by themselves (409 `not_external`).
+   * For administrators, also while the room is in the trash. Its owners may remove an external person. Other
+   * people leave by themselves (409 `not_external`).
    */
   removePerson(room: string, user: string): Promise<api.Answers["DELETE"]["rooms/{}/people/{}"]>;
   /**
    * Take a public room away from an external person or a bot. `DELETE /rooms/{room}/people/{user}`
    *
-   * For administrators. Also for a room in the trash. Other people leave by themselves (409 `not_external`).
+   * For administrators, also while the room is in the trash. Its owners may remove an external person. Other
+   * people leave by themselves (409 `not_external`).
    */
   removePerson(options: {
     room: string;
@@ -2373,13 +2426,12 @@ export class PlainCalls {
   }): Promise<api.Answers["PUT"]["team/mail"]>;
 
   /**
-   * Let members change their rooms, invite people, or add emoji. `PUT /team/member-rights`
+   * Let members invite people or add emoji. `PUT /team/member-rights`
    *
    * For administrators. Fields that are left out keep their values. An API token may not turn on `Invites`,
    * because it may not invite.
    */
   setMemberRights(options?: {
-    rooms?: boolean;
     /** `false` also revokes all invites of members. */
     invites?: boolean;
     emoji?: boolean;

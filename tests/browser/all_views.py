@@ -64,7 +64,7 @@ class Team:
         ask("PUT", "/team/profile", Name="Φως", Closed=True)
         ask("PUT", "/team/calls", URL="https://meet.example.org/{id}")
         ask("PUT", "/team/assistants", OAuth=True)
-        ask("PUT", "/team/member-rights", Rooms=True, Invites=True, Emoji=True)
+        ask("PUT", "/team/member-rights", Invites=True, Emoji=True)
         ask("PUT", "/team/groups/007", Users=[ADMIN, MEMBER])
         ask("PUT", "/me/profile", MEMBER, Title=WORD, Status=f"🌴 {WORD}")
         ask("PUT", f"/rooms/{PRIVATE}", Private=True)
@@ -323,6 +323,7 @@ def users(walker: Walker, team: Team) -> None:
     walker.show("users")
     for item in ("Logins and tokens", "Create reset link", "Rename", "Reset password", "Disable", "Delete account"):
         walker.peek(f"#users tr:has-text('{MEMBER}') [aria-haspopup]", item)
+    walker.peek(f"#users tr:has-text('{LEAVER}') [aria-haspopup]", "Hand over")
     walker.show("cluster")
     walker.click("#invite-server", "#adding pre")
 

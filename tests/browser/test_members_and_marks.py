@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from tests.browser.looks import looks_right
-from tests.support.browser.page import create_room, enter, open_main_menu, open_page, open_room, open_settings, visit_as
+from tests.support.browser.page import create_room, enter, open_main_menu, open_page, open_room, visit_as
 from tests.support.nodes.people import device, register
 from tests.support.stand_ins.website import png
 from tests.support.waiting import wait_for
@@ -20,27 +20,18 @@ def test_members_open_page_offers_only_what_the_switches_allow(new_context, node
     expect(bob.get_by_role("menuitem").last).to_have_text("Log out")
     bob.keyboard.press("Escape")
     create_room(bob, "chess")
-    open_settings(bob)
-    expect(bob.locator("#settings-more")).to_be_visible()
-    expect(bob.locator("#settings-name, #settings-archive")).to_have_count(0)
 
     ada = visit_as(new_context().pages[0], node, "ada", "/#//permissions")
-    for label in ("Retitle and archive", "Invite people", "Add emoji"):
+    for label in ("Invite people", "Add emoji"):
         ada.locator("#permissions").get_by_label(label).check()
     ada.keyboard.press("Enter")
     expect(ada.locator("#permissions")).to_contain_text("Saved.")
     looks_right(ada)
 
-    bob.click("#settings-archive")
-    bob.get_by_role("button", name="Archive", exact=True).click()
-    bob.get_by_role("button", name="Unarchive room").click()
-    expect(bob.locator("#settings-archive")).to_have_text("Archive room")
-    bob.keyboard.press("Escape")
-
     open_main_menu(bob)
     bob.click("#to-invite")
     bob.get_by_label("Address of this chat").fill("https://chat.example.org")
-    expect(bob.locator("#to-invite-external")).to_be_hidden()
+    expect(bob.locator("#to-invite-external")).to_be_visible()
     bob.get_by_role("button", name="Create link").click()
     expect(bob.get_by_role("img", name="QR code")).to_be_visible()
     bob.get_by_role("link", name="Your invite links").click()

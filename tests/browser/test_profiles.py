@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from raftchat.client import SyncClient
-from tests.browser.dialogs import act, answer
+from tests.browser.dialogs import act
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import choose, row
 from tests.support.browser.fixtures import NewContext
@@ -101,11 +101,14 @@ def test_a_leaver_is_shown_as_deactivated_and_a_spammers_messages_vanish(new_con
         expect(page.locator(".message[data-id]")).to_have_count(2)
         open_page(page, "users")
         # The list of people follows within a second. With ben last, his mark shows that the page knows of both.
-        for user, choice in (("eve", "Also delete their messages"), ("ben", "Builds in #general")):
+        for user in ("eve", "ben"):
             act(page, user, "Disable")
-            page.get_by_label(choice).check()
+            if user == "eve":
+                page.get_by_label("Also delete their messages").check()
+            else:
+                page.get_by_role("combobox", name="Successor").fill("root")
             assert_accessible(page)
-            answer(page, "Disable")
+            page.locator("#handover-yes").press("Enter")
             expect(page.locator("#users-status")).to_have_text(f"{user} is disabled.")
     with SyncClient(node.url, token=token_of(node, "root")) as root:
         assert [hook.label for hook in root.user_hooks("root")] == ["Builds"]

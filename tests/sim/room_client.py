@@ -44,6 +44,7 @@ from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.move_commands import orders_to_move
 from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
+from tests.support.chat.owner_commands import about_owners
 from tests.support.chat.task_commands import about_tasks
 from tests.support.reference_log.log import pack
 
@@ -139,6 +140,9 @@ class RoomClient(Client):
             state, session = random.choice(simulation.up()).maintenance.state, random.choice(sessions)
             change = random.choice(about_notes(random, state, self._room().encode(), session[0]))
             batch.append(Post(len(self.tries) + 1, record=pack(*bind_to_session(change, *session))))
+            self.tries.append(batch[-1])
+            change = random.choice(about_owners(random, state, self._room().encode(), session[0]))
+            batch.append(Post(len(self.tries) + 1, record=pack(*change)))
             self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)

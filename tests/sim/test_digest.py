@@ -46,6 +46,7 @@ from raftchat.chat.conversation.nudges import Nudge
 from raftchat.chat.files import bucket
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
+from raftchat.chat.handover import handovers
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.links.requests import PreviewRequest
@@ -196,6 +197,8 @@ def full_state() -> ChatState:
     state.expired_rooms.keys[b"expired"] = None
     state.suspensions.owners[GrantKind.PASSKEY, 1] = 9
     state.lapses.lapsed.add(9)
+    state.owners.add(b"kept", 9, 1000)
+    state.handovers.news[9, 10] = handovers.News(1, ("kept",))
     state.openness.uninvited.add(10)
     state.nudges.latest[2] = Nudge(b"kept", 3, 10, 1000)
     state.notes._of[b"kept"] = Note(3, 0, 0, 1000)
@@ -290,7 +293,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         (
             dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn", "Renewals"))
             | dict.fromkeys(("Trash", "Groups", "Externals", "Factors", "Alerts", "Sections", "Mailboxes"))
-            | dict.fromkeys(("Lapses", "Openness"))
+            | dict.fromkeys(("Lapses", "Openness", "Owners"))
             | NO_BOTS,
             [
                 "accounts",

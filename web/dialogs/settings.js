@@ -4,9 +4,8 @@
 import { sentences, t, tc, tn, tx } from "../text/i18n.js";
 import { isExternal } from "../ui/external.js";
 import { retentionCalls } from "../state/lookups.js";
-import { memberMay } from "../state/member-rights.js";
 import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
-import { mayCurate, roomLabel } from "../state/room-settings.js";
+import { mayCurate, ownsRoom, roomLabel } from "../state/room-settings.js";
 import { defaultAgeText, ROOM_LIMITS } from "../text/policy.js";
 import { retentionText } from "../text/retention.js";
 import { ROOM_SWITCHES } from "../text/switches.js";
@@ -56,7 +55,6 @@ export class RoomSettings {
     for (const topic of ["room", "page", "account"]) store.on(topic, follow);
     store.on("rights", (room) => room === this.room && this.#load());
     store.on("account", () => this.#load());
-    store.on("member-rights", () => this.#load());
     store.on("rooms", () => this.dialog.open && this.#draw());
   }
 
@@ -87,7 +85,7 @@ export class RoomSettings {
     if (!this.dialog.open) return;
     clearTimeout(this.#timer);
     const turn = ++this.#turn;
-    const found = await loadRoomAccess(this.#app.chat, this.room, memberMay(this.#app.store, "Rooms")).then(
+    const found = await loadRoomAccess(this.#app.chat, this.room).then(
       (known) => ({ known, problem: null }),
       (problem) => ({ problem }),
     );
@@ -194,7 +192,7 @@ export class RoomSettings {
         aria-describedby=${whyID} @click=${() => busy || run()}>${label}</button>
     `;
     const showMembers = () => this.#app.members.show(this.room, !may.role && Boolean(keep));
-    const showHooks = () => this.#app.hooks.show(this.room, may.role === "owner");
+    const showHooks = () => this.#app.hooks.show(this.room, ownsRoom(this.#app.store, this.room));
     const isOutside = (may.isPrivate && !may.role) || isExternal(this.#app.store.account);
     const membersOnly = isOutside ? t("Only members can add webhooks.") : "";
     const noHooks = this.#app.store.account ? membersOnly : t("Webhooks need an account.");
@@ -202,7 +200,7 @@ export class RoomSettings {
     const { account } = this.#app.store;
     const audience = may.isPrivate ? /* Translators: Who can see the room. */ t("Only its members.") : listed?.external ? WITH_EXTERNALS : t("Everyone who can use this chat.");
     const manages = !may.keep;
-    const curates = manages || this.known.isOwn;
+    const curates = manages || ownsRoom(this.#app.store, this.room);
     // A guest is told what stands in the way, since a login or another address may remove it.
     const explains = manages || !account;
     const section = (title, id, text, buttons) => html`<section class="section-head">
@@ -213,7 +211,7 @@ export class RoomSettings {
       : !may.makePrivate && button("private", t("Make private"), "", () => this.makePrivate(), "settings-privacy-why");
     const { title, topic, archived } = listed ?? {};
     const limits = retentionText(listed?.retention);
-    const maySwitch = { creator: curates, owners: manages, administrators: manages && (!account || account.Role === "admin") };
+    const maySwitch = { owners: curates, administrators: manages && (!account || account.Role === "admin") };
     const saver = ({ name, changedBy = "owners" }) => (maySwitch[changedBy] ? (isOn) => this.#set({ [name]: isOn }, t("Saved.")) : null);
     const toggleLimits = () => {
       this.#showsLimits = !this.#showsLimits;
@@ -233,6 +231,8 @@ export class RoomSettings {
         <div class="buttons">
           ${may.isPrivate && !may.members && button("members", t("Members"), "", showMembers)}${privacy}
         </div>`)}
+      ${listed && account && !may.isPrivate && section(t("Owners"), "owners", t("They change these settings, post announcements and add external people."),
+        button("owners", curates ? t("Choose owners") : t("Show owners"), "", () => this.#app.showJoined()))}
       ${listed && !archived && ROOM_SWITCHES.map((entry) => html`<section>
         <h3>${entry.title}</h3>${switchView(entry, listed.settings, saver(entry))}
       </section>`)}
@@ -256,7 +256,7 @@ export class RoomSettings {
       ${explains && section(t("Delete this room"), "remove", may.keep || /* Translators: "It" is the room. */ t("An administrator can restore it for seven days."),
         manages && button("remove", t("Delete room"), "", () => this.delete(), "settings-remove-why"))}
       ${!explains && html`<section><p class="help" id="settings-more">
-        ${may.isPrivate ? t("Owners and administrators can change more settings.") : t("Administrators can change more settings.")}</p></section>`}
+        ${!curates ? t("Owners and administrators can change more settings.") : t("Administrators can change more settings.")}</p></section>`}
     </div>`;
   }
 }

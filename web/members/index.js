@@ -8,8 +8,15 @@ import { onDemand } from "../ui/on-demand.js";
 /** @param {import("../app.js").App} app */
 export function mountMembers(app) {
   const { store, chat } = app;
-  let switches = { Rooms: false, Invites: false, Emoji: false };
-  chat.onFrame("rights", "MemberRights", ({ MemberRights }) => {
+  let switches = { Invites: false, Emoji: false };
+  const takeOwnRooms = (/** @type {readonly string[]} */ names) => {
+    if (names.length === store.ownRooms.size && names.every((name) => store.ownRooms.has(name))) return;
+    store.ownRooms = new Set(names);
+    for (const topic of ["rooms", "rows"]) store.changed(topic);
+  };
+  store.on("account", () => store.account || takeOwnRooms([]));
+  chat.onFrame("rights", "MemberRights", ({ MemberRights, OwnRooms = [] }) => {
+    takeOwnRooms(OwnRooms);
     if (JSON.stringify(switches) === JSON.stringify(MemberRights)) return;
     switches = MemberRights;
     store.changed("member-rights");

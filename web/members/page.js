@@ -1,4 +1,4 @@
-// For administrators: the three switches for what members may do.
+// For administrators: the switches for what members may do.
 
 import { isRefusal } from "../state/rights.js";
 import { t, tc } from "../text/i18n.js";
@@ -8,8 +8,7 @@ import { html } from "../ui/render.js";
 
 /** @type {[import("../slot-items.js").MemberRight, string, string][]} Each switch with its label and its hint. */
 const SWITCHES = [
-  [/* untranslated */ "Rooms", t("Retitle and archive public rooms that they created"), t("This excludes rooms that an administrator has archived or limited to announcements, and rooms that were created by posting a message or before version 0.5.0.")],
-  [/* untranslated */ "Invites", tc("permission", "Invite people"), t("A link lets up to 25 people join as members. You see all links under Team. Turning this off revokes the links that members created.")],
+  [/* untranslated */ "Invites", tc("permission", "Invite people"), t("A link lets up to 25 people join as members. A room’s owners can also invite external people to it. You see all links under Team. Turning this off revokes the links that members created.")],
   [/* untranslated */ "Emoji", t("Add emoji"), t("Members can remove only the emoji that they added.")],
 ];
 
@@ -53,9 +52,9 @@ export class PermissionsPage {
   /** @param {Record<string, string>} values */
   async #save(values) {
     // Unchanged switches are left out, so the audit log names only what was changed.
-    const [rooms, invites, emoji] = SWITCHES.map(([name]) => (name in values === this.#switches?.[name] ? undefined : name in values));
+    const [invites, emoji] = SWITCHES.map(([name]) => (name in values === this.#switches?.[name] ? undefined : name in values));
     await this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
-      const switches = await this.#chat.setMemberRights({ rooms, invites, emoji });
+      const switches = await this.#chat.setMemberRights({ invites, emoji });
       if (isCurrent()) this.#switches = switches;
     }, t("Saved."));
   }

@@ -5,7 +5,7 @@ import { untilText } from "../ui/external.js";
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { foresee, showGrants } from "../people/grants.js";
-import { deleting, disabling } from "../people/leaver.js";
+import { deleting } from "../people/leaver.js";
 import { renamePerson, renamingText } from "../people/rename.js";
 import { slots } from "../slots.js";
 import { findUsers } from "../state/lookups.js";
@@ -23,8 +23,6 @@ import { SessionList } from "../ui/session-list.js";
 
 const PAGE_SIZE = 100;
 const POLL_MS = 2000; // while messages are being deleted
-// Translators: Said of a bot.
-const PAUSED = t("Its tokens do not work until you enable it again.");
 const NO_ADMIN = t("There is no administrator yet. Until you add one, anyone on the server's own machine can act as one.");
 
 const actions = (chat, user) => ({
@@ -61,15 +59,6 @@ const actions = (chat, user) => ({
     danger: true,
     call: (password) => chat.setPassword(user, password),
     done: t("{user} has a new password.", { user }),
-  },
-  disable: {
-    change: "disable",
-    yes: t("Disable"),
-    question: t("Disable {user}?", { user }),
-    explain: t("This ends all their logins and tokens. They cannot log in until you enable the account again."),
-    danger: true,
-    prepare: () => disabling(chat, user),
-    done: t("{user} is disabled.", { user }),
   },
   enable: {
     change: "enable",
@@ -173,25 +162,38 @@ export class UsersPage {
     if (answer && (await this.#form.run(() => call(answer).then(() => this.#load()), done))) await grants?.after();
   }
 
+  async #handOver(dialog, user, done) {
+    try {
+      if (!(await (await import("../handover/dialog.js"))[dialog](this.#app, user))) return;
+      this.#form.setStatus(done);
+      this.#load();
+    } catch (problem) {
+      this.#form.fail(problem);
+    }
+  }
+
   #menu(user) {
     const { User, Role, Disabled, Bot } = user;
-    const { promote, demote, admit, password, disable, enable, remove } = actions(this.#app.chat, User);
+    const { promote, demote, admit, password, enable, remove } = actions(this.#app.chat, User);
     const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action, User) });
     const rename = { label: t("Rename"), run: async () => (await renamePerson(this.#app, User)) && this.#load() };
-    if (Bot) return [{ label: t("Manage bots"), href: "#//bots" }, rename, item(Disabled ? enable : { ...disable, explain: PAUSED })];
+    const handover = Disabled
+      ? { label: t("Hand over"), run: () => this.#handOver("handOverFrom", User, t("What {user} looked after was handed over.", { user: User })) }
+      : { label: t("Disable"), run: () => this.#handOver("disablePerson", User, t("{user} is disabled.", { user: User })) };
+    if (Bot) return [{ label: t("Manage bots"), href: "#//bots" }, rename, handover, ...(Disabled ? [item(enable)] : [])];
     const showSessions = () => {
       this.#sessions.reset(User);
       this.#sessionsDialog.show();
       this.#sessions.load();
     };
-    const changes = [password, { admin: demote, external: admit }[Role] ?? promote, Disabled ? enable : disable, remove];
+    const changes = [password, { admin: demote, external: admit }[Role] ?? promote, ...(Disabled ? [enable] : [])];
     const edit = async () => (await import("../team/external-dialogs.js")).editExternal(this.#app, user, () => this.#load());
     const access = { label: Role === "external" ? /* Translators: Edits an external person's rooms, and the last day of their access. */ t("Rooms and last day") : t("Make external"), run: () => this.#form.run(edit) };
     changes.splice(1, 0, ...slots.userActions.all(user).filter(Boolean));
     const showLink = async () => (await import("../people/reset-link.js")).showResetLink(this.#app, User);
     const link = Disabled ? [] : [{ label: t("Create reset link"), run: () => this.#form.run(showLink) }];
     const grants = { label: /* Translators: They is one person. */ t("Tokens and invites they created"), run: () => this.#form.run(() => showGrants(this.#app, User)) };
-    return [{ label: t("Logins and tokens"), run: showSessions }, grants, ...link, rename, ...(Role === "admin" ? [] : [access]), ...changes.map(item)];
+    return [{ label: t("Logins and tokens"), run: showSessions }, grants, ...link, rename, ...(Role === "admin" ? [] : [access]), ...changes.map(item), handover, item(remove)];
   }
 
   #row(user) {

@@ -32,7 +32,7 @@ export const lossView = (title, lines) => lines.length > 0 && html`<div class="l
 export async function foresee(app, user, change, title = /* Translators: A list of tokens and links that will stop working follows. */ t("This also stops:")) {
   /** @type {Grant[] | null} The change must work even if they cannot be listed. */
   const before = await app.chat.grants({ user, language }).catch(() => null);
-  // leaver.js lists the hooks.
+  // leaver.js and the dialog of a handover list the hooks.
   const stopped = before?.filter(({ Kind, StoppedBy }) => (Kind !== "hook" || change === "reset") && StoppedBy.includes(change));
   const described = (/** @type {boolean} */ suspends) =>
     (stopped ?? []).filter((each) => suspends === (change === "reset" && Boolean(each.SuspendedByReset))).map((each) => each.Description);

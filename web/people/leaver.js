@@ -1,4 +1,4 @@
-// What an administrator is asked when disabling or deleting an account: about its hooks, its spam and its rooms.
+// What an administrator is asked when deleting an account: about its hooks and its rooms.
 
 import { isolated, t, tx } from "../text/i18n.js";
 import { messagesText } from "../text/units.js";
@@ -48,18 +48,4 @@ export async function deleting(chat, user, remove) {
     `${Direct ? t("Notes or direct messages") : isolated(`#${RoomName}`)} (${messagesText(Messages)})`);
   const more = html`${lossView(t("These rooms will be deleted:"), names ?? [t("The rooms could not be listed.")])}${hooks.view}`;
   return { more, call: (/** @type {Chosen} */ chosen) => hooks.take(chosen).then(remove) };
-}
-
-/** The same for "Disable". @param {Chat} chat @param {string} user */
-export async function disabling(chat, user) {
-  const hooks = await hookChoice(chat, user);
-  const more = html`
-    ${hooks.view}
-    ${checkbox("purge", t("Also delete their messages"))}
-    <p class="help">${t("Use this for spam. It deletes their messages in all rooms, including those that their webhooks posted. This cannot be undone.")}</p>`;
-  const call = async (/** @type {Chosen} */ chosen) => {
-    await hooks.take(chosen);
-    await (chosen.purge ? chat.deleteUserMessages(user) : chat.disableUser(user));
-  };
-  return { more, call };
 }

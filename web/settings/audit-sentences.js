@@ -163,6 +163,7 @@ const WORDINGS = {
   "remove logo": ({ actor }) => tx("{actor} asked to remove the team's logo.", { actor }),
   "set emoji": ({ actor, of }) => tx("{actor} asked to set the emoji {emoji}.", { actor, emoji: of }),
   "remove emoji": ({ actor, of }) => tx("{actor} asked to remove the emoji {emoji}.", { actor, emoji: of }),
+  "hand over": ({ actor, of }) => tx("{actor} handed over what {user} looked after.", { actor, user: of }),
   "set group": ({ actor, of }) => tx("{actor} asked to set the members of the group {group}.", { actor, group: of }),
   "remove group": ({ actor, of }) => tx("{actor} asked to remove the group {group}.", { actor, group: of }),
   dismiss: ({ actor, of }) => tx("{actor} asked to dismiss the warning {code} in the cluster’s health.", { actor, code: of }),

@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { memberMay } from "../state/member-rights.js";
+import { ownGroups } from "../state/team-lists.js";
 import { t } from "../text/i18n.js";
 import { followTheme } from "./theme.js";
 
@@ -29,6 +30,10 @@ export function mountSettings(app) {
     name: "groups", title: t("Groups"), place: "team", group: "users", needsAccount: true,
     load: async (draw) => new (await import("./groups-page.js")).GroupsPage(app, draw),
   }, 22);
+  slots.pages.add({
+    name: "my-groups", title: t("Groups"), icon: "at", place: "own", isListed: () => app.store.account?.Role === "member" && ownGroups(app.store).length > 0,
+    load: async (draw) => new (await import("./groups-page.js")).GroupsPage(app, draw, "my-groups"),
+  }, 58);
   const emojiPage = (/** @type {string} */ name) => ({
     name, title: t("Emoji"), icon: "smile",
     load: async (/** @type {() => void} */ draw) => new (await import("./emoji-page.js")).EmojiPage(app, draw, name),

@@ -18,14 +18,13 @@ async function unlessRefused(asked) {
 }
 
 // Loads { facts, keep, refusal }. `keep` is the room's retention policy, or null with a `refusal`.
-// Whoever may read that policy may also change it and delete the room. `isOwn`: they may retitle and archive it as its creator.
-export async function loadRoomAccess(chat, room, creatorsMay = false) {
+// Whoever may read that policy may also change it and delete the room.
+export async function loadRoomAccess(chat, room) {
   const { answer: keep, refusal } = await unlessRefused(chat.retention({ room }));
   let facts = await roomFacts(chat, room);
   // Administrators see other people's private rooms only on request.
   if (!facts && keep) facts = (await unlessRefused(roomFacts(chat, room, { all: true }))).answer;
-  const isOwn = creatorsMay && (await chat.myRights()).OwnRooms.includes(room);
-  return { facts, keep, refusal, ...(isOwn && { isOwn }) };
+  return { facts, keep, refusal };
 }
 
 // { isPrivate, role, makePrivate, open, members, keep, needsLogin }. Each action has the reason why it is refused,

@@ -62,18 +62,22 @@ export function roomLabel({ rooms, titleChanges }, name) {
   return (known.counts.get(lookalikeKey(title)) ?? 0) > 1 ? `${name}: ${title}` : title;
 }
 
+/** Whether the account owns the private or public room. @param {Store} store @param {string} name */
+export const ownsRoom = ({ rooms, ownRooms }, name) => (rooms.get(name)?.role || (ownRooms.has(name) && "owner")) === "owner";
+
 /**
  * The code with which the server would refuse a post, or "".
  * @param {Store} store @param {string} name @param {boolean} isReply
  */
-export function postRefusal({ rooms, account }, name, isReply) {
+export function postRefusal(store, name, isReply) {
+  const { rooms, account } = store;
   const room = rooms.get(name);
   if (!room && account?.Role === "external") return "room_foreign";
   if (room?.archived) return "room_archived";
   const others = room?.direct?.filter((/** @type {string} */ user) => user !== account?.User) ?? [];
   const haveLeft = others.every((/** @type {string} */ user) => people.get(user)?.Disabled);
   if (others.length && haveLeft) return "recipient_disabled";
-  const mayBegin = account?.Role === "admin" || room?.role === "owner";
+  const mayBegin = account?.Role === "admin" || ownsRoom(store, name);
   return room?.settings.Announcements && !isReply && !mayBegin ? "announcements_only" : "";
 }
 

@@ -40,6 +40,7 @@ export class Store {
     this.timeline = new Timeline(); // the main one; its room changes
     this.timeline.on((detail) => this.#timelineChanged(detail));
     this.rooms = new Map(); // name → see `newRoom`
+    this.ownRooms = new Set(); // the names of the public rooms that the account owns
     this.titleChanges = 0; // lets what is derived from the rooms' titles be kept
     this.roomsAfter = null; // where the list of rooms goes on; null: it is complete
     this.outbox = new Map(); // key → unsent entry; its `seen` is the ID of a matching message in the stream

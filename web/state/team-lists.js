@@ -8,11 +8,17 @@ const RETRY_MS = 5000;
 export const teamLists = {
   /** @type {Map<string, string[]>} The accounts of each group. */
   groups: new Map(),
+  /** @type {Map<string, string[]>} The owners of each group. */
+  groupOwners: new Map(),
   /** @type {Map<string, string>} The hash of each emoji's picture, by its name. */
   emoji: new Map(),
   pictureBase: "",
   revision: 0,
 };
+
+/** The names of the groups that the account owns. @param {import("./store.js").Store} store */
+export const ownGroups = ({ account }) =>
+  [...teamLists.groups.keys()].filter((name) => account && teamLists.groupOwners.get(name)?.includes(account.User));
 
 /** @param {import("./store.js").Store} store @param {import("../app.js").Chat} chat */
 export function followTeamLists(store, chat) {
@@ -39,7 +45,11 @@ export function followTeamLists(store, chat) {
       load();
     };
   };
-  const takeGroups = follower("groups", async () => (await chat.groups()).map(({ Name, Users }) => [Name, Users]));
+  const takeGroups = follower("groups", async () => {
+    const groups = await chat.groups();
+    teamLists.groupOwners = new Map(groups.map(({ Name, Owners = [] }) => [Name, Owners]));
+    return groups.map(({ Name, Users }) => [Name, Users]);
+  });
   const takeEmoji = follower("emoji", async () => (await chat.emoji()).map(({ Name, Hash }) => [Name, Hash]));
   let groupsVersion = "";
   const followGroups = () => takeGroups(store.account ? groupsVersion : "");

@@ -1,6 +1,8 @@
-// For administrators: inviting external people, and choosing an external person's rooms and last day.
+// Inviting external people, which a room's owners may do too, and for administrators: choosing an external person's rooms and last day.
 
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { mayCreateInvite } from "../state/member-rights.js";
+import { ownsRoom } from "../state/room-settings.js";
 import { listText, sentences, t } from "../text/i18n.js";
 import { sortedNames } from "../text/names.js";
 import { errorText } from "../text/words.js";
@@ -70,7 +72,7 @@ let shown;
 /** @param {App} app @param {typeof shown} content */
 function show(app, content) {
   shown = content;
-  if (!dialog) app.store.on("account", () => app.store.account?.Role === "admin" || dialog?.discard());
+  if (!dialog) app.store.on("account", () => (shown.mail ? mayCreateInvite(app.store) : app.store.account?.Role === "admin") || dialog?.discard());
   dialog ??= new FormDialog({
     name: "external",
     title: () => shown.title,
@@ -84,11 +86,12 @@ function show(app, content) {
   dialog.show();
 }
 
-/** The rooms that the administrator sees. @param {App} app */
-const ownRooms = ({ store }) => [...store.rooms].filter(([, { direct }]) => !direct).map(([name]) => name);
+/** The rooms that an administrator sees, or that a member owns. @param {App} app */
+const ownRooms = ({ store }) =>
+  [...store.rooms].filter(([name, { direct }]) => !direct && (store.account?.Role === "admin" || ownsRoom(store, name))).map(([name]) => name);
 
-/** @param {App} app @param {(invite: object) => void} created */
-export function inviteExternal(app, created) {
+/** @param {App} app @param {(invite: object) => void} created @param {string} [room] is ticked at first. */
+export function inviteExternal(app, created, room) {
   const mail = new AddressField(app.store);
   show(app, {
     mail,
@@ -97,7 +100,7 @@ export function inviteExternal(app, created) {
     fields: (form) => html`
       <p class="help">${sentences(ABOUT, t("The link works for one person, within 7 days."))}</p>
       ${mail.view(form)}
-      ${fieldsView(form, /* Translators: Those of one external person. */ t("Their rooms"), ownRooms(app), [])}`,
+      ${fieldsView(form, /* Translators: Those of one external person. */ t("Their rooms"), ownRooms(app), room ? [room] : [])}`,
     send: async (values) => {
       const rooms = roomsIn(values);
       if (!rooms.length) throw new Error(t("Choose at least one room."));

@@ -43,6 +43,7 @@ export class NewInvite {
   #request;
   #result;
   #mail;
+  #inviteExternal;
   #invite = null;
 
   constructor(app) {
@@ -53,11 +54,12 @@ export class NewInvite {
       this.#result.show("#invite-copy");
       store.changed("invites");
     };
-    const inviteExternal = () => this.#request.form.run(async () => {
+    this.#inviteExternal = async (room) => {
       const dialogs = await import("./external-dialogs.js");
       this.#request.dialog.close();
-      dialogs.inviteExternal(app, created);
-    });
+      dialogs.inviteExternal(app, created, room);
+    };
+    const inviteExternal = () => this.#request.form.run(() => this.#inviteExternal());
     const view = () => this.#resultView(memberMay(store, "Invites"));
     this.#result = new Dialog({ name: "invite-link", view, closed: () => (this.#invite = null) });
     this.#request = new FormDialog({
@@ -87,10 +89,12 @@ export class NewInvite {
   }
 
   // atOnce: create a link with the defaults, without asking.
-  show({ withDefaults = false, addresses = "" } = {}) {
+  // externalTo: invite an external person to this room instead.
+  show({ withDefaults = false, addresses = "", externalTo = "" } = {}) {
+    if (externalTo) return this.#inviteExternal(externalTo);
     if (!this.#request.form.busy) this.#mail.reset(addresses);
     this.#request.show();
-    if (withDefaults) this.#request.submit({});
+    return withDefaults && this.#request.submit({});
   }
 
   #resultView(isMember) {
@@ -144,7 +148,7 @@ function fieldsView(form, store, mail, inviteExternal, close) {
       ? t("People open the link, use single sign-on, and see all public rooms.")
       : t("People open the link, choose a name and a password, and see all public rooms.")}${" "}
       <a href="#//team" ?hidden=${isMember} @click=${close}>${t("Choose the rooms in which they start")}</a></p>
-    <button id="to-invite-external" type="button" ?hidden=${isMember} @click=${inviteExternal}>${t("Invite an external person instead")}</button>
+    <button id="to-invite-external" type="button" ?hidden=${isMember && !rooms.length && !store.ownRooms.size} @click=${inviteExternal}>${t("Invite an external person instead")}</button>
     ${mail.view(form)}
     ${select("expires", /* Translators: Labels a choice of durations. */ t("Valid for"), isMember ? MEMBER_LIFETIMES : LIFETIMES, "7d")}
     ${!mail.isFilled && select("uses", t("Number of people"), isMember ? MEMBER_USES : USES, isMember ? "1" : "0")}

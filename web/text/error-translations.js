@@ -118,6 +118,9 @@ const COMPLETE = {
 
   hook_not_found: t("This webhook no longer exists."),
   bot_not_found: t("There is no bot with this name."),
+  group_owner_only: t("Only owners of this group can do this."),
+  owner_external: t("An external person cannot own a public room or a group."),
+  successor_unfit: t("The successor must be another enabled person who is not external."),
   not_for_bots: t("A bot cannot have a password, a role, additional tokens or devices."),
   command_not_found: t("No bot in this room has this command."),
   command_taken: t("Another bot already has one of these slash commands."),

@@ -11,7 +11,7 @@ import { t, tc, tx } from "./i18n.js";
  * @property {string} title The heading of its section.
  * @property {string} label
  * @property {string} hint
- * @property {"creator" | "administrators"} [changedBy] As `changed_by` of a room's setting, unless that is "owners".
+ * @property {"administrators"} [changedBy] As `changed_by` of a room's setting, unless that is "owners".
  * @property {{ on: Sentence, off: Sentence }} [audit] Without these, the audit log names the switch by its label.
  */
 

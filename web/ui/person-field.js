@@ -25,6 +25,10 @@ export class PersonField {
     this.#draw = draw;
   }
 
+  get text() {
+    return this.#value;
+  }
+
   set(value) {
     this.#value = value;
     this.collapse();
@@ -74,7 +78,7 @@ export class PersonField {
   }
 
   // A control for `Form.labelled`.
-  view({ id, invalid, noteID }) {
+  view({ id, invalid, noteID, optional = false }) {
     const isOpen = this.#names.length > 0;
     const option = (name, n) => html`
       <div class="who" id="${id}-${n}" role="option" aria-selected=${n === this.#active} @click=${() => this.set(name)}>
@@ -84,7 +88,7 @@ export class PersonField {
     // Removing a focused field blurs it in the middle of a draw, so the next draw has to wait.
     const blur = () => queueMicrotask(() => this.collapse());
     return html`<div class="suggesting">
-      <input id=${id} name="user" role="combobox" required maxlength="255" dir="auto" placeholder=${t("Type a name")}
+      <input id=${id} name="user" role="combobox" ?required=${!optional} maxlength="255" dir="auto" placeholder=${t("Type a name")}
         autocomplete="off" autocapitalize="none" spellcheck="false" aria-autocomplete="list"
         aria-controls="${id}-options" aria-expanded=${isOpen} aria-invalid=${invalid} aria-describedby=${noteID}
         aria-activedescendant=${this.#active < 0 ? null : `${id}-${this.#active}`} .value=${this.#value}

@@ -23,7 +23,6 @@ from raftchat.chat.commands import KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.keys import META_SIZE_BYTES
 from raftchat.chat.rooms._posts import are_rightful
-from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.expired_rooms import is_awaited, is_missing_in_closed_team
 
 if TYPE_CHECKING:
@@ -172,7 +171,7 @@ def _judge_session(state: ChatState, session: Session | None, key: bytes, time_m
     until_ms = min(session.expires_ms, account.until_ms or inf)
     if not manages:
         return _hidden(state, account, key) or (until_ms, not account.is_external)
-    is_manager = account.is_admin or state.access.role(key, account.id) is RoomRole.OWNER
+    is_manager = account.is_admin or state.owns(account.id, key)
     return (until_ms, False) if is_manager else "admin_only"
 
 

@@ -63,6 +63,7 @@ from raftchat.chat.files.bucket import Bucket
 from raftchat.chat.files.state import Files
 from raftchat.chat.files.texts import FileTexts
 from raftchat.chat.files.tickets import Tickets
+from raftchat.chat.handover.handovers import Handovers
 from raftchat.chat.hooks.mail_threads import MailThreads
 from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.journal import Journal
@@ -89,6 +90,7 @@ from raftchat.chat.rooms.gaps import Gaps
 from raftchat.chat.rooms.lines import Lines
 from raftchat.chat.rooms.my_rooms import MyRooms
 from raftchat.chat.rooms.notes import Notes
+from raftchat.chat.rooms.owners import Owners
 from raftchat.chat.rooms.removed_rooms import RemovedRooms
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.rooms import Rooms
@@ -210,6 +212,8 @@ class ChatState:
     renames: Renames
     lines: Lines
     moves: Moves
+    owners: Owners
+    handovers: Handovers
     migrations: Migrations
 
     def __init__(self) -> None:
@@ -300,14 +304,13 @@ class ChatState:
         """The one rule for who owns a room, private or public. An administrator is no owner for being one."""
         if key in self.access.rooms:
             return self.access.role(key, account) is RoomRole.OWNER
-        return self.member_rights.may_change_room(self, account, key)
+        return account in self.owners.of(key)
 
     def owners_of(self, key: bytes) -> list[int]:
         """The accounts that own a room, in order of ID. Some may be disabled."""
         if (private := self.access.rooms.get(key)) is not None:
             return sorted(id for id, member in private.members.items() if member.role is RoomRole.OWNER)
-        creator = self.member_rights.creators.get(key)
-        return [creator.account] if creator and self.owns(creator.account, key) else []
+        return sorted(self.owners.of(key))
 
     def may_be_live(self, key: bytes, message_id: int) -> bool:
         """False if the room has no such message any more. Only the log knows whether that entry is a post to it."""

@@ -9,15 +9,13 @@ from raftchat.cli.api import example
 
 _PATH = "/team/member-rights"
 _RIGHTS = {
-    "Rooms": "retitle and archive the public rooms that they created",
     "Invites": "invite people",
     "Emoji": "add emoji",
 }
 
 
-@click.command(epilog=example("raft-chat rights", "raft-chat rights --rooms --emoji --no-invites"))
+@click.command(epilog=example("raft-chat rights", "raft-chat rights --emoji --no-invites"))
 @api.url_option
-@click.option("--rooms/--no-rooms", default=None, help=f"Whether members may {_RIGHTS['Rooms']}.")
 @click.option("--invites/--no-invites", default=None, help="Whether they may invite people. Off revokes their links.")
 @click.option("--emoji/--no-emoji", default=None, help="Whether they may add emoji.")
 def rights(url: str, **switches: bool | None) -> None:

@@ -157,7 +157,7 @@ def public(url: str, name: str) -> None:
 @click.argument("name")
 @api.json_array_option
 def members(url: str, name: str, as_json: bool) -> None:
-    """List the members of the private room NAME."""
+    """List the members of the private room NAME, or the owners of a public one."""
     with api.exit_on_error():
         found = _members(url, name)
     if as_json:
@@ -185,7 +185,7 @@ def _members(url: str, name: str) -> list[dict[str, Any]]:
 
 @contextmanager
 def _not_for_public(url: str, name: str, instead: str) -> Iterator[None]:
-    """The routes of members answer for a public room as for a missing one. Raises RequestFailed."""
+    """Adding or removing a member gets the same answer for a public room as for a missing one. Raises RequestFailed."""
     try:
         yield
     except api.RequestFailed as error:
@@ -206,7 +206,7 @@ def _not_for_public(url: str, name: str, instead: str) -> Iterator[None]:
     "--owner/--no-owner", default=None, help="Make USER an owner, or a plain member. Otherwise an owner stays one."
 )
 def add_member(url: str, name: str, user: str, owner: bool | None) -> None:
-    """Add USER to the private room NAME."""
+    """Add USER to the private room NAME. --owner and --no-owner also work in a public room."""
     with api.exit_on_error(), lookalikes.hints(url, room=name, user=user), _not_for_public(url, name, "add-person"):
         role = {} if owner is None else {"Role": "owner" if owner else "member"}
         member = api.require_object(url, api.send(url, _member_path(name, user), "PUT", role), *MEMBER_FIELDS)

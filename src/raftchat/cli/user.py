@@ -9,7 +9,7 @@ from urllib.parse import quote, urlencode, urlsplit
 
 import click
 
-from raftchat.cli import api, grants, lookalikes, output, team
+from raftchat.cli import api, grants, handover, lookalikes, output, team
 from raftchat.cli.address_lists import Address
 from raftchat.cli.api import example
 from raftchat.cli.consent import require_consent
@@ -47,7 +47,7 @@ Examples:
   raft-chat user list --json | jq -r '.[] | select(.Disabled) | .User'
   raft-chat user role bob admin
   raft-chat user profile bob --name "Bob Ross"
-  raft-chat user disable bob
+  raft-chat user disable bob --successor carol
   raft-chat user reset-link bob
   raft-chat user reset bob
   raft-chat user reset alice --factors
@@ -154,19 +154,28 @@ def _put_profile(url: str, name: str, body: dict[str, str], *, yes: bool) -> Any
     return api.send(url, f"{path}?shared=true", "PUT", body)
 
 
-@user.command(epilog=example("raft-chat user disable bob --take-hooks", "raft-chat user disable eve --delete-messages"))
+@user.command(
+    epilog=example("raft-chat user disable bob --successor carol", "raft-chat user disable eve --delete-messages")
+)
 @api.url_option
 @click.argument("name")
+@click.option("--successor", metavar="NAME", help="Who gets the rooms, groups, hooks, reminders and open tasks.")
 @take_hooks_option
 @click.option("--delete-messages", is_flag=True, help="For spam: also delete all its messages. This cannot be undone.")
-def disable(url: str, name: str, take_hooks: bool, delete_messages: bool) -> None:
+def disable(url: str, name: str, successor: str | None, take_hooks: bool, delete_messages: bool) -> None:
     """End all sessions of NAME, and refuse new logins.
 
-    Its hooks are suspended. The command lists what stops, and what goes on working.
+    Without a successor, its hooks and reminders stop. The command lists what stops, and what goes on working. To name
+    a successor later, run it again.
     """
     if take_hooks and delete_messages:
         raise click.UsageError("--delete-messages also deletes what the hooks posted. Use --take-hooks alone first.")
+    if successor and (take_hooks or delete_messages):
+        raise click.UsageError("--successor also hands over the hooks. Use it without the other options.")
     path = api.user_path(name)
+    if successor:  # It comes first, so that the hooks miss no post.
+        with api.exit_on_error():
+            handover.hand_over(url, name, successor)
     with api.exit_on_error(), lookalikes.hints(url, user=name), grants.reported(url, name, "disable"):
         if delete_messages:
             api.send(url, f"{path}/messages", "DELETE")
@@ -182,6 +191,8 @@ def disable(url: str, name: str, take_hooks: bool, delete_messages: bool) -> Non
             output.echo(f"The {_hook_text(hook)} {state}.")
         if not take_hooks and not delete_messages and any(hook["MayTake"] for hook in hooks):
             output.echo("To keep hooks working, run this again with --take-hooks.")
+        if not successor:
+            handover.report_left_behind(url, name)
 
 
 @user.command(epilog=example("raft-chat user rename bob robert"))

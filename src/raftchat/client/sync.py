@@ -245,6 +245,7 @@ class SyncClient(SyncPlainCalls):
     mail_invites = _call(Client.mail_invites)
     invites = _call(Client.invites)
     groups = _call(Client.groups)
+    group_owners = _call(Client.group_owners)
     set_group = _call(Client.set_group)
     emoji = _call(Client.emoji)
     call_service = _call(Client.call_service)

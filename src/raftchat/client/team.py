@@ -96,10 +96,18 @@ class TeamCalls(PlainCalls):
         """The accounts that `@name` mentions, by that name."""
         return {group["Name"]: tuple(group["Users"]) for group in await self._get("/team/groups")}
 
-    async def set_group(self, name: str, users: Iterable[str] | None) -> None:
-        """Create a group or replace its people. None removes it. For administrators."""
+    async def group_owners(self) -> dict[str, tuple[str, ...]]:
+        """The owners of each group, by its name."""
+        return {group["Name"]: tuple(group.get("Owners", ())) for group in await self._get("/team/groups")}
+
+    async def set_group(self, name: str, users: Iterable[str] | None, *, owners: Iterable[str] | None = None) -> None:
+        """Create a group, or replace its people or owners. With neither, remove it, which its owners may not."""
         path = f"/team/groups/{segment(name)}"
-        await (self._request("DELETE", path) if users is None else self._request("PUT", path, json={"Users": [*users]}))
+        if users is None and owners is None:
+            await self._request("DELETE", path)
+        else:
+            lists = {"Users": users, "Owners": owners}
+            await self._request("PUT", path, json={name: [*each] for name, each in lists.items() if each is not None})
 
     async def emoji(self) -> dict[str, str]:
         """The hash of each of the team's own emoji, by its name."""

@@ -96,7 +96,9 @@ class Extras:
         accounts = {account.id for user in group.users if (account := self._roster.accounts.get((source, user)))}
         if len(accounts) > groups.USERS_MAX:
             return "too many people"
-        return self._log.refusal_of(groups.set_group(group.name, accounts).command())
+        owners = [account.id for user in group.owners if (account := self._roster.accounts.get((source, user)))]
+        owners = [id for id in owners if not self._log.state.accounts.by_id[id].is_external][: groups.USERS_MAX]
+        return self._log.refusal_of(groups.set_group(group.name, accounts, owners or None).command())
 
     def _add_emoji(self, one: Emoji) -> str | None:
         if one.picture is None:

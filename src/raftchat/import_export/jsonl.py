@@ -178,7 +178,9 @@ def _head(line: Fields) -> Iterator[Item]:
     team.after_id, team.last_id = convert(line.get("Covers", (0, 0)), tuple[int, int])
     team.messages, team.is_partial = convert(line.get("Messages", 0), int), bool(line.get("Partial"))
     yield team
-    yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
+    owners = convert(line.get("GroupOwners", {}), dict[str, list[str]])
+    for name, users in (line.get("Groups") or {}).items():
+        yield Group(name, [*map(text, users)], owners.get(name, []))
     for name, picture in (line.get("Emoji") or {}).items():
         yield Emoji(name, _file(picture), text(picture.get("AddedBy")))
     yield from (replace(_described_room(Fields(each)), is_reserved=True) for each in line.get("ReservedNames") or ())
@@ -244,6 +246,7 @@ def _described_room(line: Fields) -> Room:
         room.note_ms = max(1, _ms(note["ChangedAt"])) if note.get("ChangedAt") else 0
     room.retention_by_owner = bool(line.get("RetentionByOwner"))
     room.creator, room.archived_by_creator = text(line.get("Creator")), line.get("ArchivedByCreator") is True
+    room.owners = convert(line.get("Owners", []), list[str])
     return _with_settings(room, line)
 
 

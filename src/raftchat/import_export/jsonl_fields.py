@@ -26,8 +26,8 @@ _MESSAGE = (
     f" {_OF_BOTS}"
 )
 _ROOM = (
-    "Room Kind Private Notes Note Topic Retention RetentionByOwner Creator ArchivedByCreator Members DeletedMembers "
-    + " ".join(RoomSettings.fields())
+    "Room Kind Private Notes Note Topic Retention RetentionByOwner Creator ArchivedByCreator Owners Members"
+    " DeletedMembers " + " ".join(RoomSettings.fields())
 )
 _USED = {
     name.lower(): frozenset(fields.lower().split())

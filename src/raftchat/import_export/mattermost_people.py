@@ -132,8 +132,6 @@ def _channel_member(person: Person, team: str, given: dict[str, Any], teams: Tea
         person.settings["NameInMuted"] = True
     if given["name"] not in teams.channels[team]:
         yield Loss("membership in a channel that the export lacks", f"{name} in {ref}")
-    elif member.owner and ref in teams.public:
-        yield Loss("administrator of a public channel: only private rooms have owners", f"{name} in {ref}")
     yield from _lost_roles([role for role in roles if role != "channel_admin"], f"{name} in {ref}")
 
 

@@ -25,7 +25,6 @@ class Teams:
         """By type, and by name."""
         self.channels: dict[str, set[str]] = {}
         """The names of each team's channels. A deleted team is not here."""
-        self.public: set[str] = set()
         """The `ref` of each public channel."""
         self._teams_of_name: dict[str, set[str]] = defaultdict(set)
         self._teams_of_title: dict[str, set[str]] = defaultdict(set)
@@ -42,7 +41,6 @@ class Teams:
             self.channels.setdefault(team := text(given["team"]), set()).add(name)
             self._teams_of_name[name].add(team)
             self._teams_of_title[text(given.get("display_name"))].add(team)
-            self.public.update([f"{team}/{name}"] if given["type"] == "O" else [])
         else:
             self._lines[kind][name] = given
         if kind == "team":

@@ -162,6 +162,8 @@ class Room:
     creator: str = ""
     """The name of the person who created a public room or a canvas, if the export has it."""
     archived_by_creator: bool = False
+    owners: list[str] = field(default_factory=list)
+    """Of a public room in an export of this program. Other chats name them as `Member.owner`."""
     links: list[Link] = field(default_factory=list)
     """In its topic."""
     note: str = ""
@@ -270,6 +272,7 @@ class Message:
 class Group:
     name: str
     users: list[str]
+    owners: list[str] = field(default_factory=list)
 
 
 @dataclass(slots=True)

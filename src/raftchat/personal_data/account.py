@@ -99,14 +99,18 @@ def logins(subject: Subject) -> Rows:
 def rooms(subject: Subject) -> Rows:
     """Yield the account's roles, choices and read marks in the rooms that it may read."""
     state, account = subject.state, subject.account.id
-    keys = {*(key for key, _ in state.my_rooms.of(account)), *state.access.of(account)}
+    keys = {
+        *(key for key, _ in state.my_rooms.of(account)),
+        *state.access.of(account),
+        *state.owners.rooms_of(state, account),
+    }
     for key in sorted(keys.union(state.externals.rooms.get(account, ()))):
         if not subject.may_read(key):
             continue
         record, role = state.my_rooms.record(account, key), state.access.role(key, account)
         creator = state.member_rights.creators.get(key)
         choices = {
-            "Role": role and role.value,
+            "Role": "owner" if state.owns(account, key) else role and role.value,
             "Creator": creator is not None and creator.account == account,
             "Joined": record.joined,
             "Starred": record.starred,

@@ -82,6 +82,7 @@ from raftchat.server.jobs.renaming import Renaming
 from raftchat.server.jobs.restart_turns.keeper import TurnKeeper, TurnWatch
 from raftchat.server.jobs.timer.accounts import AccountDuties
 from raftchat.server.jobs.timer.answers import AnswerDuties
+from raftchat.server.jobs.timer.handovers import HandoverNotices
 from raftchat.server.jobs.timer.nudges import NudgeSender
 from raftchat.server.jobs.timer.tasks import TaskNotices
 from raftchat.server.jobs.timer.timer import Timer
@@ -115,6 +116,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     AuditExpiry: "removing old audit records",
     Timer: "posting what is scheduled",
     AccountDuties: "ending access and posting security alerts",
+    HandoverNotices: "posting notices about handovers",
     TaskNotices: "posting notices about tasks",
     AnswerDuties: "ending abandoned answers",
     NudgeSender: "reminding those who have not answered",
@@ -137,6 +139,7 @@ _WRITING_UNASKED = (
     Refreshing,
     HealthWatch,
     AccountDuties,
+    HandoverNotices,
     TaskNotices,
     AnswerDuties,
     NudgeSender,

@@ -71,6 +71,7 @@ from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.move_commands import next_copies, orders_to_move, principal_of_copy
 from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
+from tests.support.chat.owner_commands import about_owners
 from tests.support.chat.random_renames import about_renames
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 from tests.support.chat.settings import random_change
@@ -173,6 +174,7 @@ class FullStory(Story):
         groups += [lambda: about_urgent(random, self.state, self.key)] * 3 * (level >= 7)
         groups += [lambda: about_nudges(random, self.state, self.account, self.key)] * 2 * (level >= 7)
         groups += [lambda: about_notes(random, self.state, self.key, self.account)] * 2 * (level >= 7)
+        groups += [lambda: about_owners(random, self.state, self.key, self.account)] * 2 * (level >= 7)
         groups += [lambda: about_file_texts(random, self.state, self.key)] * 2 * (level >= 7)
         groups += [self._renames] * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)

@@ -112,7 +112,8 @@ class _Visitor:
         if push := self._get("/team/push"):
             yield right("finds pushes", "pushes", (push["On"], *push.get("Allowed", ())))
         yield right("may invite", "people", bool(self._get("/me/rights", "Invites")))
-        yield from (right("can archive", room) for room in self._get("/me/rights", "OwnRooms"))
+        yield from (right("owns", room) for room in self._get("/me/rights", "OwnRooms"))
+        yield from (right("sees owners of", one["Name"], str(one.get("Owners"))) for one in self._get("/team/groups"))
         listed = self._get("/rooms")
         yield from (right("sees the room", room) for room in listed)
         for room in rooms:

@@ -56,7 +56,7 @@ def company(new_company, monkeypatch):
     for token in (ada, company.bob, company.login("xqgone")):
         must("PUT", "/me/rooms/shared", token, {"Joined": True})
     must("PUT", "/team/calls", ada, {"URL": "https://meet.example.org/{id}"})
-    must("PUT", "/team/member-rights", ada, {"Rooms": True, "Invites": True, "Emoji": True})
+    must("PUT", "/team/member-rights", ada, {"Invites": True, "Emoji": True})
     must("PUT", "/me/settings", company.eve, {"Keywords": ["hello"], "Notify": "all", "NameInMuted": True})
     must("POST", "/users/xqgone/disable", ada)
     must("PUT", "/team/groups/xqgroup", ada, {"Users": ["xqzoe", "bob"]})

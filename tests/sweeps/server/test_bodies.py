@@ -66,7 +66,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/me/link-previews"): {"URL": ""},
     ("post", "/rooms/{room}/polls"): {"Question": "grün", "Options": ["a", "b"]},
     ("put", "/rooms/{room}/polls/{id}"): {"Closed": True},
-    ("put", "/team/member-rights"): {"Rooms": False},
+    ("put", "/team/member-rights"): {"Emoji": False},
     ("put", "/me/writing"): {"Marks": "slack"},
     ("post", "/team/health/dismiss"): {"Code": "off_since_restore"},
     ("post", "/raft/turn"): {"Ticket": "a"},

@@ -62,7 +62,8 @@ ROUTES = {
     "PUT /hooks/outgoing": Row({"Enabled": (False, True), "Allowed": ALLOWED}, others="Allow Deny"),
     "PUT /team/link-previews": Row({"On": SWITCH, "Allowed": ALLOWED}, others="Allow Deny"),
     "PUT /team/push": Row({"On": (False, True), "Contact": (ORIGIN, OTHER_ORIGIN, ""), "Allowed": ALLOWED}),
-    "PUT /team/member-rights": Row({"Rooms": (False, True), "Invites": SWITCH, "Emoji": SWITCH}),
+    "PUT /team/member-rights": Row({"Invites": (False, True), "Emoji": SWITCH}),
+    "PUT /team/groups/{name}": Row({"Users": (["zoe"], []), "Owners": (["zoe"], [])}, "/team/groups"),
     "PUT /team/profile": Row({"Name": TEXT, "Closed": SWITCH}),
     "PUT /team/calls": Row(
         {
@@ -201,7 +202,7 @@ COMMANDS = {
     "room set": ("PUT /rooms/{room}/settings", "hall", {"Title": "--title two", "Announcements": "--no-announcements"}),
     "hook outgoing": ("PUT /hooks/outgoing", "", {"Enabled": "--on", "Allowed": f"--allow {OTHER_ORIGIN}"}),
     "previews": ("PUT /team/link-previews", "", {"On": "--off", "Allowed": f"--deny {ORIGIN}"}),
-    "rights": ("PUT /team/member-rights", "", {"Rooms": "--rooms", "Invites": "--no-invites", "Emoji": "--no-emoji"}),
+    "rights": ("PUT /team/member-rights", "", {"Invites": "--invites", "Emoji": "--no-emoji"}),
     "calls set": (
         "PUT /team/calls",
         "",

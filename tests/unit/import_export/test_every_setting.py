@@ -101,10 +101,7 @@ SETTINGS = {
     "ChangeSettings.title ChangeOwnRoom.title": (LACKS, Brought("rooms/harvest/Title", "Harvest")),
     "ChangeSettings.archived ChangeOwnRoom.archived": both(Brought("rooms/old/Archived")),
     "ChangeSettings.announcements": both(Brought("rooms/harvest/Announcements")),
-    "ImportCreator.has_archived": (
-        Brought("rooms/harvest/Creator", "zoe"),
-        Reported("administrator of a public channel"),
-    ),
+    "SetOwner.is_owner ImportCreator.has_archived": both(Brought("rooms/harvest/Owners", ["zoe"])),
     "Policy.max_age_ms,max_messages,max_bytes,max_file_bytes,max_rooms,empty_room_age_ms,by_owner kind-19": both(LACKS),
     "Mark.joined kind-25": both(Brought("rooms/harvest/Members/zoe/Joined")),
     "Mark.starred": (LACKS, Brought("rooms/harvest/Members/zoe/Starred")),
@@ -136,7 +133,7 @@ SETTINGS = {
         Reported("picture of a custom emoji"),
         Brought("head/Emoji/pear-logo"),
     ),
-    "SetGroup.name,accounts": (Reported("file of the export that nothing refers to"), LACKS),
+    "SetGroup.name,accounts,owners": (Reported("file of the export that nothing refers to"), LACKS),
     "SetSwitches.rooms,invites,emoji": (LACKS, Reported("permissions of a role")),
     "ImportEmojiOwner.name SetCalls.template SetOAuth.is_on RequireFactor.required": both(LACKS),
     "SetMail.url,sender,chat_url,is_chat_url_chosen,is_on,has_texts,per_minute RemoveMail": both(LACKS),
@@ -148,7 +145,7 @@ NO_SETTINGS = """
     rooms feature_level orphans purges reset_links read_before done_marks bot_passes bot_places bot_endpoints tickets
     renewals health trash join_tokens domain domain_names clock vacuum alerts answers takeovers offsite_copies
     dismissals restart_turns time_corrections hooks mail_queue downloads bucket due_notices nudges
-    urgent rung_alerts file_texts
+    urgent rung_alerts file_texts handovers
 
     Record Note Delete BeginSession Revoke EndAccess SetUp CreateInvite RevokeInvite AcceptInvite LogIn Continue
     LinkByCode Unlink Bar BeginTotp ConfirmTotp RemoveTotp AddPasskey RemovePasskey SetRecoveryCodes SetLoginCode

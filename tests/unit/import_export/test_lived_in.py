@@ -25,8 +25,8 @@ from raftchat.chat.commands import delete_message
 from raftchat.chat.rooms.direct import new_key, open_direct
 from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
-from raftchat.chat.rooms.settings import ChangeSettings
-from raftchat.chat.team.member_rights import ChangeOwnRoom, SetOwnEmoji, SetSwitches
+from raftchat.chat.team.groups import set_group
+from raftchat.chat.team.member_rights import SetOwnEmoji, SetSwitches
 from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.datadir.file_store import FileStore
 from tests.support.server.lived_in import ADMIN, NAMES, Team
@@ -164,18 +164,16 @@ def test_a_group_with_a_deleted_person_stays_apart_from_the_smaller_group(team):
 @pytest.mark.slow
 def test_members_keep_their_rights_rooms_emoji_and_marks(team):
     bob, picture = team.ids["bob"], FileStore(str(team.folder / "old")).add(BytesIO(png()))
-    team.do(SetSwitches(ADMIN.account, rooms=True, emoji=True).command())
-    for room in (rooms := (b"open", b"archived by bob", b"archived by an administrator")):
-        team.do(bind_to_session(create_room(room), bob, team.sessions["bob"]))
-        team.post("bob", room)
-    team.do(ChangeOwnRoom(bob, "", archived=True).command(rooms[1]))
-    team.do(ChangeSettings(archived=True).command(rooms[2]))
+    team.do(SetSwitches(ADMIN.account, emoji=True).command())
+    team.do(bind_to_session(create_room(b"chess"), bob, team.sessions["bob"]))
+    team.post("bob", b"chess")
+    team.do(set_group("players", [], [bob]).command())
     team.do(SetOwnEmoji(bob, "", "ship-it", picture).command())
     team.do(SetMarkup(bob, "slack").command())
     state = team.moved()[1]
     rights, bob = state.member_rights, state.accounts.named("bob").id
-    assert rights.switches == (True, False, True)
-    assert [rights.may_change_room(state, bob, room) for room in rooms] == [True, True, False]
+    assert rights.switches == (False, False, True)
+    assert (state.owners_of(b"chess"), state.groups.named("players").owners) == ([bob], (bob,))
     assert (rights.emoji_of(bob), state.markup.marks_of(bob)) == (["ship-it"], "slack")
 
 

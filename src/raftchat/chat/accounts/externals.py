@@ -104,7 +104,9 @@ class Externals(Part):
         given, accounts = ExternalAct.parse(entry), state.accounts
         if accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
-        if isinstance(given, RoomChange) and not accounts.may_administer(given.by):
+        if isinstance(given, RoomChange) and not (
+            accounts.may_administer(given.by) or given.by in state.owners.of(entry.key)
+        ):
             return "forbidden"
         if given.account not in self.rooms:
             return "not_external"
@@ -133,7 +135,8 @@ class Externals(Part):
         by = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
         what, of = "add external to room" if adds else "remove from room", f"{key.decode()} {account.name}"
         values = {"RoomName": key.decode(), "User": account.name}
-        state.audit.append(AuditRecord(entry.index, entry.time_ms, by, given.address, what, of, values))
+        record = AuditRecord(entry.index, entry.time_ms, by, given.address, what, of, values)
+        state.audit.append(record, is_of_admin=state.accounts.may_administer(given.by))
         return None
 
     def _remove_from_room(self, state: ChatState, account: int, key: bytes) -> None:

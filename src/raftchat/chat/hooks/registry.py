@@ -223,6 +223,17 @@ class Hooks(Part):
         hook.by = by
         return None
 
+    def hand_over(self, state: ChatState, key: bytes, ids: Container[int], old: int, new: int) -> int:
+        """Let `new` be the creator of those of these hooks in a room that are `old`'s. Returns their number.
+
+        They may exceed the limit of one account, which is only there to stop a program that runs wild.
+        """
+        hooks = [hook for hook in self.of_room(key) if hook.id in ids and hook.by == old]
+        hooks = [hook for hook in hooks if not state.suspensions.has(GrantKind.HOOK, hook.id)]
+        for hook in hooks:
+            hook.by = new
+        return len(hooks)
+
     def _change(self, entry: Entry, given: RemoveHook | RetryHook | SetUrgentGroup) -> str | None:
         hook = self.by_id.get(given.id)
         if hook is None or hook.key != entry.key:

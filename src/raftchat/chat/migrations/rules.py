@@ -119,3 +119,5 @@ LINES = Rule(7)
 """Rooms have lines, which say who came to read a private one."""
 FILE_TEXTS = Rule(7)
 """The readable files of a post wait for the leader to read their text."""
+OWNERS_OF_PUBLIC_ROOMS = Rule(7)
+"""Public rooms and groups have owners. Before, the switch `Rooms` let a room's creator retitle and archive it."""

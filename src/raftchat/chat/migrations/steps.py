@@ -149,6 +149,15 @@ def _read_older_files(state: ChatState, raised: LevelRaised) -> None:
     state.file_texts.start_over(state)
 
 
+def _make_creators_owners(state: ChatState, raised: LevelRaised) -> None:
+    """Only those who could change their room until now become its owner. Nobody else has been trusted with it."""
+    rights = state.member_rights
+    for key, creator in sorted(rights.creators.items()):
+        if rights.may_change_room(state, creator.account, key):
+            state.owners.add(key, creator.account, raised.entry.time_ms)
+    rights.creators, rights.switches = {}, rights.switches._replace(rooms=False)
+
+
 def _tell_of_upgrade(state: ChatState, raised: LevelRaised) -> None:
     # A new cluster goes from the first level to the newest in one step.
     if raised.before > FIRST:
@@ -167,6 +176,7 @@ _STEPS: list[tuple[int, Callable[[ChatState, LevelRaised], None]]] = [
     (rules.SIGN_ON_LAPSES.since_level, _vouch_for_everybody),
     (rules.CLOSED_BY_DEFAULT.since_level, _close_team_unless_opened),
     (rules.FILE_TEXTS.since_level, _read_older_files),
+    (rules.OWNERS_OF_PUBLIC_ROOMS.since_level, _make_creators_owners),
     (7, _tell_of_upgrade),
 ]
 """Each with the level that brings it. One entry can pass several levels, so the order of released steps must stay."""

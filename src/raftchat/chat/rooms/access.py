@@ -181,7 +181,7 @@ class Access(Part):
         if requester is not None and requester.disabled:
             requester = None
         is_admin = accounts.may_administer(by)
-        is_owner = requester is not None and self.role(key, by) is RoomRole.OWNER
+        is_owner = requester is not None and state.owns(by, key)
         target = accounts.by_id.get(given.account) if isinstance(given, SetMember | RemoveMember) else None
         if accounts.session_ended(given.session, time_ms):
             refusal: str | None = "token_invalid"
@@ -190,7 +190,9 @@ class Access(Part):
         elif isinstance(given, MakePrivate):
             kept = _kept(state, key, given) if room is not None and key not in self.rooms else []
             refusal = self._make(key, time_ms, room, requester, kept, is_admin=is_admin)
-        elif key not in self.rooms:
+            if refusal is None:
+                self._keep_owners(state, key)
+        elif key not in self.rooms and not (is_owner and isinstance(given, Note)):
             refusal = "room_not_found"
         elif (
             not is_admin
@@ -199,7 +201,7 @@ class Access(Part):
         ):
             refusal = "owner_only" if self.role(key, by) is not None else "room_not_found"
         elif isinstance(given, OpenToAll):
-            refusal = "room_not_empty" if state.notes.get(key) else self._open(key, room)
+            refusal = "room_not_empty" if state.notes.get(key) else self._open(state, entry, room)
         elif isinstance(given, SetMember):
             refusal = self._set_member(key, time_ms, target, given.role, accounts)
         elif isinstance(given, RemoveMember):
@@ -236,15 +238,28 @@ class Access(Part):
         self._journal.note(AccessChanged(key, tuple(members), private is None and room is not None))
         return None
 
+    def _keep_owners(self, state: ChatState, key: bytes) -> None:
+        """Let those owners of a public room who stay in it own it as a private one."""
+        for account in state.owners.of(key):
+            if self.role(key, account) is not None:
+                self.set_role(key, account, RoomRole.OWNER)
+
+    def set_role(self, key: bytes, member: int, role: RoomRole) -> None:
+        """Change the role of somebody who is in the room. The caller sees to it that an owner remains."""
+        self.rooms[key].put(member, self.rooms[key].members[member]._replace(role=role))
+        self._journal.note(AccessChanged(key, (member,)))
+
     def _why_no_space(self, key: bytes, new_members: int) -> str | None:
         if not self.has_old_limits:
             return None
         members = self._members + new_members
         return old_limits.why_no_space_for_members(len(self.rooms), members, is_new_room=key not in self.rooms)
 
-    def _open(self, key: bytes, room: Room | None) -> str | None:
+    def _open(self, state: ChatState, entry: Entry, room: Room | None) -> str | None:
         if room is not None and room.count:
             return "room_not_empty"
+        key = entry.key
+        state.owners.keep(state, key, state.owners_of(key), entry.time_ms)
         members = self._forget(key)
         self._journal.note(AccessChanged(key, members))
         return None

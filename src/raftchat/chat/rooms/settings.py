@@ -28,7 +28,6 @@ from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.message import members_in
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
-from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.settings.declared import RoomSettings
 from raftchat.chat.settings.setting import Change, with_settings
 
@@ -212,4 +211,4 @@ def needs_administrator(names: Iterable[str]) -> bool:
 
 
 def may_announce(state: ChatState, key: bytes, account: Account | None) -> bool:
-    return account is not None and (account.is_admin or state.access.role(key, account.id) is RoomRole.OWNER)
+    return account is not None and (account.is_admin or state.owns(account.id, key))

@@ -174,6 +174,20 @@ class Schedule(TablePart):
         self._replace(item, new)
         return None
 
+    def hand_over(self, state: ChatState, entry: Entry, item: Item, heir: int) -> bool:
+        """Make a room's reminder the heir's, and resume it if it had failed. False if the room has no place for it."""
+        if item.failure and self._lacks_place(item, item.key):
+            return False
+        content = self.rows.content(item.id)
+        new = item._replace(account=heir, changed_at=entry.index, failure=b"", is_told=0)
+        for digest in content.file_sizes():  # Or they would be released between the removal and the new item.
+            state.files.keep(digest)
+        self._remove(state, item)
+        self._store(state, new, content)
+        for digest in content.file_sizes():
+            state.files.release(digest)
+        return True
+
     def _lacks_place(self, item: Item, key: bytes) -> bool:
         """Whether it is a reminder for a room, and that room has too many others."""
         return bool(item.for_room) and sum(each.id != item.id for each in self.rows.reminders_for(key)) >= FOR_ROOM_MAX

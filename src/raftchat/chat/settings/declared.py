@@ -50,7 +50,6 @@ class RoomSettings(Settings, frozen=True):
         Setting(
             "Shown instead of the name, which stays the room's address. Empty: none.",
             level=6,
-            changed_by="creator",
             first_export_wins=True,
             check=checked_title,
         ),
@@ -61,7 +60,6 @@ class RoomSettings(Settings, frozen=True):
             "The room is read and searched, and its messages can be deleted. Posts, edits, reactions, pins and topics"
             " get 403 `room_archived`.",
             level=6,
-            changed_by="creator",
             is_public=True,
             actions=("archive room", "unarchive room"),
         ),

@@ -38,7 +38,7 @@ class Setting:
     _: KW_ONLY
     level: int
     """The feature level that a change waits for. A new setting has the one that no release has yet."""
-    changed_by: Literal["creator", "owners", "administrators"] = "owners"
+    changed_by: Literal["owners", "administrators"] = "owners"
     """Of a room's setting: who needs the fewest rights to change it. Only administrators change the team's, and only a
     person their own."""
     is_public: bool = False

@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Container, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.tasks.rows import Task
 from raftchat.chat.values import Positive
 
@@ -40,7 +39,8 @@ def count_expired(
 
 
 def _managers(state: ChatState, key: bytes) -> list[int]:
-    """The owners of a private room, or else the administrators."""
-    if (private := state.access.rooms.get(key)) is not None:
-        return [account for account in private.members if private.role(account) is RoomRole.OWNER]
+    """The room's owners, or the administrators if it is public and has no enabled owner."""
+    owners = state.owners_of(key)
+    if key in state.access.rooms or any(not state.accounts.by_id[id].disabled for id in owners):
+        return owners
     return [id for id, account in state.accounts.by_id.items() if account.is_admin]

@@ -189,6 +189,16 @@ class Tasks(TablePart):
             return _reopened(state, key, task)
         return task._replace(is_done=True, reopened_at=0) if given.state == "done" else task
 
+    def hand_over(self, state: ChatState, entry: Entry, id: int, old: int, new: int) -> bool:
+        """Assign a task of the entry's room to `new` without a notice, if it is open and `old`'s. Returns whether."""
+        key, task = entry.key, self.rows.get(entry.key, id)
+        if task is None or task.is_done or task.assignee != old:
+            return False
+        self.news.pop((key, id), None)
+        self._change(state, Changed(2 * entry.index, id, key), task._replace(assignee=new))
+        state.threads.follow(state, key, id, new)
+        return True
+
     def _apply_import(self, state: ChatState, entry: Entry, given: ImportTask) -> str | None:
         if refusal := _unfit_message(state, entry.key, given.id):
             return refusal

@@ -6,7 +6,6 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 from raftchat.chat.accounts.accounts import Accounts
-from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.member_rights import is_full_member
 
 if TYPE_CHECKING:
@@ -25,10 +24,10 @@ MEMBER_DAYS_MAX = 30
 MEMBER_LIFETIME_MS = MEMBER_DAYS_MAX * 86_400_000
 
 
-def member_may_add_to(state: ChatState, account: int, room: str) -> bool:
-    """Whether a member may bring people into this room: it is public, or they own it."""
+def member_may_add_to(state: ChatState, account: int, room: str, *, external: bool) -> bool:
+    """Whether a member may bring people into this room: they own it, or it is public and those are not external."""
     key = room.encode()
-    return key not in state.access.rooms or state.access.role(key, account) is RoomRole.OWNER
+    return state.owns(account, key) or not (external or key in state.access.rooms)
 
 
 def is_confidential(state: ChatState, rooms: Iterable[str], *, external: bool) -> bool:
@@ -67,7 +66,9 @@ class Invite(NamedTuple):
 
     def open_rooms(self, state: ChatState) -> list[str]:
         """Return the invite's rooms, without those that the inviting member may no longer add people to."""
-        return [room for room in self.rooms if not self.by_member or member_may_add_to(state, self.by, room)]
+        if not self.by_member:
+            return list(self.rooms)
+        return [room for room in self.rooms if member_may_add_to(state, self.by, room, external=self.external)]
 
     def refusal(self, accounts: Accounts, time_ms: float) -> str | None:
         """Why it creates no account at that log time. A former administrator's links must not let them back in."""

@@ -1,4 +1,6 @@
-"""The team's three switches for members (kind 77), and the rooms and emoji that members may change by them.
+"""The team's switches for members (kind 77), and the emoji that members may change by them.
+
+All that is about rooms and their creators only replays feature levels 5 and 6. `rooms/owners.py` has replaced it.
 
 Members' invites are in `team.py`. Each right is checked when its entry is applied, so a request that races with an
 administrator cannot overrule them. The limits are not settings: nodes with different values would diverge.
@@ -41,17 +43,17 @@ KIND_MEMBER_RIGHTS = 77
 OWN_EMOJI_MAX = 100
 """The most emoji that one member can have added."""
 
-Right = Literal["rooms", "invites", "emoji"]
+Right = Literal["invites", "emoji"]
 
 
 class Switches(NamedTuple):
     rooms: bool = False
-    """Whether the creator of a public room may retitle and archive it."""
+    """Below feature level 7: whether the creator of a public room may retitle and archive it."""
     invites: bool = False
     emoji: bool = False
 
     def to_json(self) -> dict[str, bool]:
-        return {name.title(): is_on for name, is_on in self._asdict().items()}
+        return {name.title(): is_on for name, is_on in self._asdict().items() if is_on or name != "rooms"}
 
 
 class Creator(NamedTuple):
@@ -75,7 +77,7 @@ class SetSwitches(RightsAct, tag="switch"):
     address: str = msgspec.field(default="", name="From")
 
 
-@with_settings(field for field in RoomSettings.fields().values() if field.setting.changed_by == "creator")
+@with_settings(field for field in RoomSettings.fields().values() if field.name in ("Title", "Archived"))
 class ChangeOwnRoom(RightsAct, Change, tag="room"):
     """The creator of the entry's room changes those of its settings that a creator may."""
 
@@ -144,7 +146,7 @@ class MemberRights(Part):
         if creator is None or creator.account != account or key in state.access.rooms:
             return False
         is_taken_over = settings.announcements or (settings.archived and not creator.has_archived)
-        return not is_taken_over and self.allows(state, account, "rooms")
+        return not is_taken_over and self.switches_for(state.accounts.by_id.get(account)).rooms
 
     def emoji_of(self, account: int) -> list[str]:
         return sorted(name for name, owner in self.emoji_owners.items() if owner == account)
@@ -174,7 +176,7 @@ class MemberRights(Part):
                 return self._set_emoji(state, entry, given)
             case _ if given.by not in state.accounts.by_id:
                 return "account_not_found"
-            case ImportCreator() if state.is_listed(key) and key not in state.access.rooms:
+            case ImportCreator() if _records_creators(state) and state.is_listed(key) and key not in state.access.rooms:
                 self.creators[key] = Creator(given.by, given.has_archived)
             case ImportEmojiOwner() if given.name in state.emoji.by_name:
                 self.emoji_owners[given.name] = given.by
@@ -184,6 +186,8 @@ class MemberRights(Part):
         if not state.accounts.may_administer(given.by):
             return "admin_only"
         changes = {name: is_on for name in Switches._fields if (is_on := getattr(given, name)) is not None}
+        if rules.OWNERS_OF_PUBLIC_ROOMS.holds(state):
+            changes.pop("rooms", None)
         self.switches = self.switches._replace(**changes)
         if changes:
             what = ", ".join(f"member {name} {'on' if is_on else 'off'}" for name, is_on in changes.items())
@@ -220,7 +224,12 @@ class MemberRights(Part):
     def _note_creator(self, state: ChatState, created: RoomCreated) -> None:
         """Record a new room's creator, unless the name still has the settings of a room that retention emptied."""
         key, account = created.entry.key, state.accounts.by_id.get(created.account)
-        if rules.ROOM_CREATORS.holds(state) and is_full_member(account) and key not in state.room_settings.of:
+        if (
+            rules.ROOM_CREATORS.holds(state)
+            and _records_creators(state)
+            and is_full_member(account)
+            and key not in state.room_settings.of
+        ):
             self.creators[key] = Creator(created.account)
 
     @on(ArchiveOverruled)
@@ -272,6 +281,10 @@ class MemberRights(Part):
         self.switches = msgspec.convert(value["Switches"], Switches)
         self.creators = {name.encode(): msgspec.convert(creator, Creator) for name, *creator in value["Creators"]}
         self.emoji_owners = dict(msgspec.convert(each, tuple[str, int]) for each in value["Emoji"])
+
+
+def _records_creators(state: ChatState) -> bool:
+    return not rules.OWNERS_OF_PUBLIC_ROOMS.holds(state)
 
 
 def _audit(

@@ -266,7 +266,10 @@ def _member_may(state: ChatState, given: ByAdmin) -> bool:
     if not state.member_rights.allows(state, given.by, "invites"):
         return False
     if isinstance(given, CreateInvite):
-        return not given.external and 0 < given.uses <= MEMBER_USES_MAX and given.lifetime_ms <= MEMBER_LIFETIME_MS
+        owns_rooms = bool(given.rooms) and all(state.owns(given.by, room.encode()) for room in given.rooms)
+        if given.external and not (owns_rooms and rules.OWNERS_OF_PUBLIC_ROOMS.holds(state)):
+            return False
+        return 0 < given.uses <= MEMBER_USES_MAX and given.lifetime_ms <= MEMBER_LIFETIME_MS
     invites = state.team.invites.values()
     return isinstance(given, RevokeInvite) and all(each.by == given.by for each in invites if each.id == given.invite)
 

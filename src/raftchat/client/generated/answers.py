@@ -30,6 +30,8 @@ __all__ = [
     "Factors",
     "FileTexts",
     "Grant",
+    "HeldInRoom",
+    "Holdings",
     "Hook",
     "HookPolicy",
     "HookRequests",
@@ -438,6 +440,50 @@ class Grant:
 
 
 @dataclass(frozen=True, slots=True)
+class HeldInRoom:
+    room: str = ""
+    private: bool = False
+    owner: bool = False
+    """No other enabled person of the team owns the room."""
+    hooks: int = 0
+    reminders: int = 0
+    """Those for the room."""
+    tasks: int = 0
+    """Open ones, among the account's newest 10,000."""
+    to: str | None = None
+    """Who gets all this. Left out without a successor, or if nobody can."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> HeldInRoom:
+        get: Any = value.get
+        return cls(
+            get("RoomName", ""),
+            get("Private", False),
+            get("Owner", False),
+            get("Hooks", 0),
+            get("Reminders", 0),
+            get("Tasks", 0),
+            get("To"),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Holdings:
+    rooms: tuple[HeldInRoom, ...] = ()
+    """In order of name."""
+    groups: tuple[str, ...] = ()
+    """Those that no other enabled person of the team owns. The successor gets them."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Holdings:
+        get: Any = value.get
+        return cls(
+            () if get("Rooms") is None else tuple([HeldInRoom.from_json(each) for each in value["Rooms"]]),
+            () if get("Groups") is None else tuple(value["Groups"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
 class Hook:
     id: int
     """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
@@ -717,8 +763,6 @@ class MailedLinks:
 
 @dataclass(frozen=True, slots=True)
 class MemberRights:
-    rooms: bool = False
-    """The creator of a public room may retitle and archive it."""
     invites: bool = False
     """Members may invite people."""
     emoji: bool = False
@@ -727,7 +771,7 @@ class MemberRights:
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> MemberRights:
         get: Any = value.get
-        return cls(get("Rooms", False), get("Invites", False), get("Emoji", False))
+        return cls(get("Invites", False), get("Emoji", False))
 
 
 @dataclass(frozen=True, slots=True)
@@ -1061,14 +1105,12 @@ class Note:
 
 @dataclass(frozen=True, slots=True)
 class OwnRights:
-    rooms: bool = False
-    """The creator of a public room may retitle and archive it."""
     invites: bool = False
     """Members may invite people."""
     emoji: bool = False
     """Members may add emoji, and replace or remove their own."""
     own_rooms: tuple[str, ...] = ()
-    """The rooms that the account may retitle and archive as their creator."""
+    """The public rooms that the account owns."""
     own_emoji: tuple[str, ...] = ()
     """The emoji that it added as a member, and may replace or remove."""
 
@@ -1076,7 +1118,6 @@ class OwnRights:
     def from_json(cls, value: Mapping[str, Any]) -> OwnRights:
         get: Any = value.get
         return cls(
-            get("Rooms", False),
             get("Invites", False),
             get("Emoji", False),
             () if get("OwnRooms") is None else tuple(value["OwnRooms"]),

@@ -29,6 +29,7 @@ from raftchat.client.generated.answers import (
     FactorRule,
     Factors,
     FileTexts,
+    Holdings,
     Hook,
     HookPolicy,
     LinkPreviewSettings,
@@ -67,8 +68,8 @@ class PlainCalls(AddressCalls):
         """Add a colleague to a public room. `PUT /rooms/{room}/people/{user}`
 
         For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have
-        `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only administrators add
-        an external person, who can then read the room's whole history.
+        `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only its owners and
+        administrators add an external person, who can then read the room's whole history.
 
         - `user`: The account's name, in any case.
         """
@@ -510,7 +511,8 @@ class PlainCalls(AddressCalls):
         """Disable an account. `POST /users/{user}/disable`
 
         For administrators. All its sessions end, it cannot log in, and its hooks are suspended. `GET
-        /users/{user}/grants` tells what else stops, and what goes on working.
+        /users/{user}/grants` tells what else stops, and what goes on working. Administrators are told if it
+        leaves anything behind that `POST /users/{user}/handover` would hand over.
 
         - `user`: The account's name, in any case.
         """
@@ -608,6 +610,20 @@ class PlainCalls(AddressCalls):
         _answer = await self._call("GET", "/team/former-domains")
         return [each for each in _answer]
 
+    async def hand_over(self, user: str, to: str) -> Holdings:
+        """Hand over what an account alone looks after. `POST /users/{user}/handover`
+
+        For administrators. An API token may not do this. Call it before disabling the account, so that its hooks
+        miss no post. Nobody is added to a private room: what is in a room where the successor cannot read or post
+        goes to another owner, or else to the private room's longest-standing member. Whoever gets something is
+        told. Hooks keep their URLs and secrets. After a failure, repeat the request to hand over the rest.
+
+        - `user`: The account's name, in any case.
+        - `to`: The successor's name.
+        """
+        _answer = await self._call("POST", f"/users/{_segment(user)}/handover", body={"To": to})
+        return Holdings.from_json(_answer)
+
     async def health(self) -> Mapping[str, Any]:
         """Whether the cluster is healthy, and what to do if not. `GET /team/health`
 
@@ -617,6 +633,19 @@ class PlainCalls(AddressCalls):
         _answer = await self._call("GET", "/team/health")
         _result: Mapping[str, Any] = _answer
         return _result
+
+    async def holdings(self, user: str, *, to: str | None = None) -> Holdings:
+        """What an account alone looks after: rooms, groups, hooks, reminders and open tasks. `GET
+        /users/{user}/holdings`
+
+        For administrators. It leaves out private reminders, scheduled messages, rooms in the trash, the tasks and
+        reminders of direct rooms, and hooks that a reset has suspended. None of these is handed over.
+
+        - `user`: The account's name, in any case.
+        - `to`: A successor, to see who would get what.
+        """
+        _answer = await self._call("GET", f"/users/{_segment(user)}/holdings", query={"to": to})
+        return Holdings.from_json(_answer)
 
     async def hook_policy(self) -> HookPolicy:
         """Whether outgoing hooks send, and where they may. `GET /hooks/outgoing`
@@ -707,7 +736,7 @@ class PlainCalls(AddressCalls):
         return Account.from_json(_answer)
 
     async def member(self, room: str, user: str) -> RoomMember:
-        """One member of a private room. `GET /rooms/{room}/members/{user}`
+        """One member of a private room, or one owner of a public one. `GET /rooms/{room}/members/{user}`
 
         An account that is not in the room: 404 `not_a_member`.
 
@@ -725,7 +754,7 @@ class PlainCalls(AddressCalls):
         return MemberRights.from_json(_answer)
 
     async def members(self, room: str) -> tuple[RoomMember, ...]:
-        """The members of a private room. `GET /rooms/{room}/members`
+        """The members of a private room, or the owners of a public one. `GET /rooms/{room}/members`
 
         For its members and for administrators. For others there is no such room. Administrators can also do this
         while the room is in the trash.
@@ -831,7 +860,7 @@ class PlainCalls(AddressCalls):
         return MyMail.from_json(_answer)
 
     async def my_rights(self) -> OwnRights:
-        """What the team's switches for members let the account do. `GET /me/rights`
+        """What the team's switches for members let the account do, and what it owns. `GET /me/rights`
 
         For external people and bots, all are off. Administrators may do all of it either way.
         """
@@ -1059,7 +1088,8 @@ class PlainCalls(AddressCalls):
     async def remove_person(self, room: str, user: str) -> None:
         """Take a public room away from an external person or a bot. `DELETE /rooms/{room}/people/{user}`
 
-        For administrators. Also for a room in the trash. Other people leave by themselves (409 `not_external`).
+        For administrators, also while the room is in the trash. Its owners may remove an external person. Other
+        people leave by themselves (409 `not_external`).
 
         - `user`: The account's name, in any case.
         """
@@ -1464,25 +1494,15 @@ class PlainCalls(AddressCalls):
         )
         return MailSettings.from_json(_answer)
 
-    async def set_member_rights(
-        self,
-        *,
-        rooms: bool | None = None,
-        invites: bool | None = None,
-        emoji: bool | None = None,
-    ) -> MemberRights:
-        """Let members change their rooms, invite people, or add emoji. `PUT /team/member-rights`
+    async def set_member_rights(self, *, invites: bool | None = None, emoji: bool | None = None) -> MemberRights:
+        """Let members invite people or add emoji. `PUT /team/member-rights`
 
         For administrators. Fields that are left out keep their values. An API token may not turn on `Invites`,
         because it may not invite.
 
         - `invites`: `false` also revokes all invites of members.
         """
-        _answer = await self._call(
-            "PUT",
-            "/team/member-rights",
-            body={"Rooms": rooms, "Invites": invites, "Emoji": emoji},
-        )
+        _answer = await self._call("PUT", "/team/member-rights", body={"Invites": invites, "Emoji": emoji})
         return MemberRights.from_json(_answer)
 
     async def set_my_mail(self, missed: bool) -> MyMail:
@@ -1596,10 +1616,9 @@ class PlainCalls(AddressCalls):
         """Change a room's settings: give it a title, archive it, or keep it for announcements. `PUT
         /rooms/{room}/settings`
 
-        For administrators, and for the owners of a private room. Fields that are left out keep their values. From
-        the answer on, no node takes a post that the settings forbid. A direct room has no settings (403
-        `room_direct`). They end with their room, or when a private room becomes public. A member may set `Title`
-        and `Archived` of the `OwnRooms` in `GET /me/rights`.
+        For administrators, and for the room's owners. Fields that are left out keep their values. From the answer
+        on, no node takes a post that the settings forbid. A direct room has no settings (403 `room_direct`). They
+        end with their room, or when a private room becomes public.
 
         - `title`: Shown instead of the name, which stays the room's address. Empty: none.
         - `archived`: The room is read and searched, and its messages can be deleted. Posts, edits, reactions,

@@ -24,6 +24,7 @@ from raftchat.client.generated.answers import (
     FactorRule,
     Factors,
     FileTexts,
+    Holdings,
     Hook,
     HookPolicy,
     LinkPreviewSettings,
@@ -64,8 +65,8 @@ class SyncPlainCalls:
         """Add a colleague to a public room. `PUT /rooms/{room}/people/{user}`
 
         For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have
-        `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only administrators add
-        an external person, who can then read the room's whole history.
+        `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only its owners and
+        administrators add an external person, who can then read the room's whole history.
 
         - `user`: The account's name, in any case.
         """
@@ -464,7 +465,8 @@ class SyncPlainCalls:
         """Disable an account. `POST /users/{user}/disable`
 
         For administrators. All its sessions end, it cannot log in, and its hooks are suspended. `GET
-        /users/{user}/grants` tells what else stops, and what goes on working.
+        /users/{user}/grants` tells what else stops, and what goes on working. Administrators are told if it
+        leaves anything behind that `POST /users/{user}/handover` would hand over.
 
         - `user`: The account's name, in any case.
         """
@@ -555,6 +557,19 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.former_domains())
 
+    def hand_over(self, user: str, to: str) -> Holdings:
+        """Hand over what an account alone looks after. `POST /users/{user}/handover`
+
+        For administrators. An API token may not do this. Call it before disabling the account, so that its hooks
+        miss no post. Nobody is added to a private room: what is in a room where the successor cannot read or post
+        goes to another owner, or else to the private room's longest-standing member. Whoever gets something is
+        told. Hooks keep their URLs and secrets. After a failure, repeat the request to hand over the rest.
+
+        - `user`: The account's name, in any case.
+        - `to`: The successor's name.
+        """
+        return self._loop.run(lambda: self._client.hand_over(user=user, to=to))
+
     def health(self) -> Mapping[str, Any]:
         """Whether the cluster is healthy, and what to do if not. `GET /team/health`
 
@@ -562,6 +577,18 @@ class SyncPlainCalls:
         node without a leader answers from what it knows.
         """
         return self._loop.run(lambda: self._client.health())
+
+    def holdings(self, user: str, *, to: str | None = None) -> Holdings:
+        """What an account alone looks after: rooms, groups, hooks, reminders and open tasks. `GET
+        /users/{user}/holdings`
+
+        For administrators. It leaves out private reminders, scheduled messages, rooms in the trash, the tasks and
+        reminders of direct rooms, and hooks that a reset has suspended. None of these is handed over.
+
+        - `user`: The account's name, in any case.
+        - `to`: A successor, to see who would get what.
+        """
+        return self._loop.run(lambda: self._client.holdings(user=user, to=to))
 
     def hook_policy(self) -> HookPolicy:
         """Whether outgoing hooks send, and where they may. `GET /hooks/outgoing`
@@ -638,7 +665,7 @@ class SyncPlainCalls:
         return self._loop.run(lambda: self._client.me())
 
     def member(self, room: str, user: str) -> RoomMember:
-        """One member of a private room. `GET /rooms/{room}/members/{user}`
+        """One member of a private room, or one owner of a public one. `GET /rooms/{room}/members/{user}`
 
         An account that is not in the room: 404 `not_a_member`.
 
@@ -654,7 +681,7 @@ class SyncPlainCalls:
         return self._loop.run(lambda: self._client.member_rights())
 
     def members(self, room: str) -> tuple[RoomMember, ...]:
-        """The members of a private room. `GET /rooms/{room}/members`
+        """The members of a private room, or the owners of a public one. `GET /rooms/{room}/members`
 
         For its members and for administrators. For others there is no such room. Administrators can also do this
         while the room is in the trash.
@@ -749,7 +776,7 @@ class SyncPlainCalls:
         return self._loop.run(lambda: self._client.my_mail())
 
     def my_rights(self) -> OwnRights:
-        """What the team's switches for members let the account do. `GET /me/rights`
+        """What the team's switches for members let the account do, and what it owns. `GET /me/rights`
 
         For external people and bots, all are off. Administrators may do all of it either way.
         """
@@ -955,7 +982,8 @@ class SyncPlainCalls:
     def remove_person(self, room: str, user: str) -> None:
         """Take a public room away from an external person or a bot. `DELETE /rooms/{room}/people/{user}`
 
-        For administrators. Also for a room in the trash. Other people leave by themselves (409 `not_external`).
+        For administrators, also while the room is in the trash. Its owners may remove an external person. Other
+        people leave by themselves (409 `not_external`).
 
         - `user`: The account's name, in any case.
         """
@@ -1332,21 +1360,15 @@ class SyncPlainCalls:
             per_minute=per_minute,
         ))
 
-    def set_member_rights(
-        self,
-        *,
-        rooms: bool | None = None,
-        invites: bool | None = None,
-        emoji: bool | None = None,
-    ) -> MemberRights:
-        """Let members change their rooms, invite people, or add emoji. `PUT /team/member-rights`
+    def set_member_rights(self, *, invites: bool | None = None, emoji: bool | None = None) -> MemberRights:
+        """Let members invite people or add emoji. `PUT /team/member-rights`
 
         For administrators. Fields that are left out keep their values. An API token may not turn on `Invites`,
         because it may not invite.
 
         - `invites`: `false` also revokes all invites of members.
         """
-        return self._loop.run(lambda: self._client.set_member_rights(rooms=rooms, invites=invites, emoji=emoji))
+        return self._loop.run(lambda: self._client.set_member_rights(invites=invites, emoji=emoji))
 
     def set_my_mail(self, missed: bool) -> MyMail:
         """Turn mails about what you missed on or off. `PUT /me/mail`
@@ -1452,10 +1474,9 @@ class SyncPlainCalls:
         """Change a room's settings: give it a title, archive it, or keep it for announcements. `PUT
         /rooms/{room}/settings`
 
-        For administrators, and for the owners of a private room. Fields that are left out keep their values. From
-        the answer on, no node takes a post that the settings forbid. A direct room has no settings (403
-        `room_direct`). They end with their room, or when a private room becomes public. A member may set `Title`
-        and `Archived` of the `OwnRooms` in `GET /me/rights`.
+        For administrators, and for the room's owners. Fields that are left out keep their values. From the answer
+        on, no node takes a post that the settings forbid. A direct room has no settings (403 `room_direct`). They
+        end with their room, or when a private room becomes public.
 
         - `title`: Shown instead of the name, which stays the room's address. Empty: none.
         - `archived`: The room is read and searched, and its messages can be deleted. Posts, edits, reactions,

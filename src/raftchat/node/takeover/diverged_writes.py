@@ -27,12 +27,14 @@ from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.conversation.nudges import KIND_NUDGE
 from raftchat.chat.files.bucket import KIND_BUCKET
 from raftchat.chat.files.commands import KIND_PICTURE
+from raftchat.chat.handover.handovers import KIND_HANDOVER
 from raftchat.chat.hooks.commands import KIND_HOOK
 from raftchat.chat.links.state import KIND_LINK_PREVIEWS
 from raftchat.chat.messages.saved import KIND_SAVE
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.rooms.notes import KIND_NOTE
+from raftchat.chat.rooms.owners import KIND_OWNER
 from raftchat.chat.rooms.settings import KIND_SETTINGS
 from raftchat.chat.rooms.topics import KIND_TOPIC
 from raftchat.chat.rooms.trash import KIND_TRASH
@@ -55,7 +57,7 @@ _OTHER_KINDS = (
     *(KIND_GROUP, KIND_HOOK, KIND_MEMBER_RIGHTS, KIND_PICTURE, KIND_PIN, KIND_PROFILE),
     *(KIND_PURGE, KIND_REACTION, KIND_REMOVE_ROOM, KIND_SAVE, KIND_SCHEDULE, KIND_SETTINGS),
     *(KIND_TEAM, KIND_TOPIC, KIND_TRASH, KIND_CALLS, KIND_LINK_PREVIEWS, KIND_RETENTION),
-    *(KIND_DEFAULT_ROOMS, KIND_TEAM_SETTINGS, KIND_CALL_SETTINGS, KIND_NOTE),
+    *(KIND_DEFAULT_ROOMS, KIND_TEAM_SETTINGS, KIND_CALL_SETTINGS, KIND_NOTE, KIND_OWNER),
 )
 """The entry kinds that count as other changes. Read marks and a node's own entries do not count."""
 _KEYS = {KIND_POST: "posts", KIND_EDIT: "edits", KIND_DELETE: "deletions"} | dict.fromkeys(_OTHER_KINDS, "other")
@@ -63,6 +65,7 @@ _ACTS = {act: act for act in ("register", "disable", "delete", "password", "role
 _KEYS_BY_ACT = {
     KIND_RESET_LINK: {"use": "password", "create": "other", "revoke": "other"},
     KIND_TASK: {"set": "other", "remove": "other"},
+    KIND_HANDOVER: {"room": "other", "groups": "other"},
     KIND_NUDGE: {"begin": "other"},
     KIND_AUDIT_LIMIT: {"set": "other"},
     KIND_SIGN_ON: {"link": "password", "unlink": "other"},

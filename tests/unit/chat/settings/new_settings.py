@@ -11,7 +11,6 @@ from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.state import ChatState
-from raftchat.chat.team.member_rights import SetSwitches
 from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.server.drivers.openapi import document
@@ -122,10 +121,10 @@ def test_private_rooms_setting_is_hidden_from_administrators_outside_it(office):
 
 
 def test_room_setting_is_changed_only_by_those_whom_it_names(office):
-    office.commit(SetSwitches(LOCAL_ADMIN, rooms=True).command())
+    assert office.let_in("yan", "owner", office.bob, "hall").is_success
     assert office.change(ROOM, office.yan, HasWindow=False)["HasWindow"] is False
-    assert office.last_record() == ("yan", "has window off as creator", "hall", {"HasWindow": False})
-    assert office.change(ROOM, office.yan, HasCarpet=True)["code"] == "admin_only"
+    assert office.last_record() == ("yan", "has window off", "hall", {"HasWindow": False})
+    assert office.change(ROOM, office.yan, HasSafe=True)["code"] == "admin_only"
     assert office.change(PRIVATE, office.yan, HasCarpet=True)["code"] == "owner_only"
     assert office.change(PRIVATE, office.zoe, HasSafe=True)["code"] == "admin_only"
 

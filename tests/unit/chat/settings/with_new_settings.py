@@ -19,7 +19,7 @@ class TeamSettings:
 
 class RoomSettings:
     has_carpet: Annotated[bool, Setting("It has a carpet.", level={FEATURE_LEVEL})] = False
-    has_window: Annotated[bool, Setting("It has a window.", level={FEATURE_LEVEL}, changed_by="creator")] = True
+    has_window: Annotated[bool, Setting("It has a window.", level={FEATURE_LEVEL})] = True
     has_safe: Annotated[bool, Setting("It has a safe.", level={FEATURE_LEVEL}, changed_by="administrators")] = False
 
 class PersonSettings:

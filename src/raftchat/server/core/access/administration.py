@@ -1,4 +1,4 @@
-"""Decides who may administer: administrators, local clients, and owners for their own private room.
+"""Decides who may administer: administrators, local clients, and owners for their own room.
 
 Does not know the administrative actions (`server/drivers/routes/`), nor their effects (`chat/`).
 """
@@ -11,7 +11,7 @@ from raftchat.chat import principals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.audit.record import Values
-from raftchat.chat.rooms.access_commands import RoomRole, note
+from raftchat.chat.rooms.access_commands import note
 from raftchat.chat.team import member_rights
 from raftchat.server.core.access.caller import Caller, Place
 from raftchat.server.core.access.commits import commit_account_change
@@ -174,15 +174,19 @@ def is_trying_out(services: Services, caller: Caller) -> bool:
     return is_new and caller.place is not Place.ELSEWHERE and not _may_set_up(services, caller)
 
 
-async def room_manager(services: Services, caller: Caller, key: bytes) -> Manager:
-    """Require an owner of the room or an administrator. Raises Problem `owner_only` for its other members, and as
-    `administrator` does for everybody else, whether or not the room exists."""
+async def room_manager(services: Services, caller: Caller, key: bytes, *, erases: bool = False) -> Manager:
+    """Require an owner of the room or an administrator. Raises Problem `owner_only` for a private room's other members,
+    and as `administrator` does for everybody else, whether or not the room exists.
+
+    `erases`: the action removes what others wrote. In a public room, only administrators may do that.
+    """
     session = caller.session
-    if session is not None and session.rooms is None:
-        if services.visibility.role(session, key) is not RoomRole.OWNER and not session.account.is_admin:
+    if session is not None and session.rooms is None and not session.account.is_admin:
+        if not services.visibility.owns(session, key):
             # The account may just have got the role through another node.
             await services.wait_current()
-        if services.visibility.role(session, key) is RoomRole.OWNER and not session.account.is_admin:
+        is_barred = erases and key not in services.replica.state.access.rooms
+        if services.visibility.owns(session, key) and not (is_barred or session.account.is_admin):
             return Manager(caller.acting_as(session.account.id), key, session)
     try:
         return cluster_manager(services, caller)

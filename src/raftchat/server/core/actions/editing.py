@@ -157,7 +157,7 @@ def edit_command(
 
 
 async def delete(services: Services, writer: Writer, room: bytes, message_id: int, key: bytes | None = None) -> None:
-    """Delete a message as its author, an owner of its room, or an administrator. Raises Problem.
+    """Delete a message as its author, an owner of its private room, or an administrator. Raises Problem.
 
     A message that does not exist is no fault: it is gone either way.
     """
@@ -167,7 +167,7 @@ async def delete(services: Services, writer: Writer, room: bytes, message_id: in
         by, principal = session.account.id, None
     else:
         try:
-            manager = await room_manager(services, writer, room)
+            manager = await room_manager(services, writer, room, erases=True)
         except Problem as problem:
             if problem.code in ("admin_only", "owner_only") and found is None:
                 return

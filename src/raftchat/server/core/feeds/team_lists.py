@@ -10,7 +10,7 @@ import xxhash
 from raftchat.chat.accounts.externals import ExternalChanged
 from raftchat.chat.events import AccountRenamed
 from raftchat.chat.team.emoji import EmojiChanged
-from raftchat.chat.team.groups import GroupsChanged
+from raftchat.chat.team.groups import GroupsChanged, names_of
 from raftchat.server.core.feeds.feed import Feed, Subscription
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http.shape import Rule, Shape
@@ -100,7 +100,11 @@ class GroupsFeed(_ListFeed):
 
     def _listed(self) -> list[Any]:
         state = self._services.replica.state
-        return [{"Name": name, "Users": users} for name, users in state.groups.users(state).items()]
+        return [
+            {"Name": group.name, "Users": names_of(state, group.accounts)}
+            | ({"Owners": names_of(state, group.owners)} if group.owners else {})
+            for group in state.groups.all()
+        ]
 
 
 class EmojiFeed(_ListFeed):

@@ -93,6 +93,7 @@ KINDS = {
     "invite_invalid": Kind(403, False, "This invite link is incomplete, or was revoked. Ask for a new one."),
     "invite_expired": Kind(403, False, "This invite link has expired. Ask for a new one."),
     "invite_used_up": Kind(403, False, "This invite link is used up. Ask for a new one."),
+    "owner_external": Kind(409, False, "An external person cannot own a public room or a group."),
     "owner_only": Kind(403, False, "Only owners of this room, and administrators, may do this."),
     "room_in_trash": Kind(403, False, "This room was deleted. Its name is reserved while it can be restored."),
     "room_archived": Kind(403, False, "This room is archived. It can be read, but not written in."),

@@ -83,6 +83,12 @@ class Visibility:
             return None
         return self._replica.state.access.role(key, session.account.id)
 
+    def owns(self, session: Session | None, key: bytes) -> bool:
+        """Whether the session may act as an owner of the private or public room. A token for some rooms may not."""
+        if session is None or self._is_open or session.account.disabled or session.rooms is not None:
+            return False
+        return self._replica.state.owns(session.account.id, key)
+
     def is_hidden(self, session: Session | None, key: bytes) -> bool:
         state = self._replica.state
         if key in state.access.rooms:

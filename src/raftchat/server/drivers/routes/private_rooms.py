@@ -1,5 +1,7 @@
 """Private rooms: `PUT /rooms/{room}` creates a room or sets its privacy; `/rooms/{room}/members` has its members.
 
+Of a public room, those routes have the owners.
+
 Does not know the effects on reads, posts and streams (`server/core/services/visibility.py`,
 `server/drivers/websocket/audience.py`), nor the checks made when a change is applied (`chat/rooms/access.py`).
 """
@@ -21,7 +23,8 @@ from raftchat.chat.rooms import access_commands as commands
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.rooms.access import MADE_MAX, Member
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.server.core.access.administration import administers_by_socket, administrator, owner_only
+from raftchat.chat.rooms.owners import SetOwner
+from raftchat.server.core.access.administration import administers_by_socket, administrator, owner_only, room_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
 from raftchat.server.core.access.respond import json_response, no_content
@@ -33,7 +36,7 @@ from raftchat.server.core.access.rights import (
     require_room,
     require_visible,
 )
-from raftchat.server.core.actions.rooms import create_private, create_public, leave_private
+from raftchat.server.core.actions.rooms import add_colleague, create_private, create_public, leave_private
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -199,7 +202,7 @@ async def _make_public(services: Services, scope: Scope, key: bytes, session: Se
 @api.Route(
     "GET /rooms/{room}/members",
     "getRoomMembers",
-    "The members of a private room",
+    "The members of a private room, or the owners of a public one",
     call=api.Call("members(room)"),
     answers=api.answer(api.array(RoomMember), "In order of name"),
     errors=(400, 401, 403, 404, 422, 503),
@@ -209,14 +212,16 @@ async def _make_public(services: Services, scope: Scope, key: bytes, session: Se
 async def _get_room_members(services: Services, request: Request) -> Response:
     key = await _visible_room(services, request)
     state = services.replica.state
-    shown = [_shown(state.accounts.by_id[id], member) for id, member in _members(services, key).items()]
+    seen = services.visibility.people(session_of(request.scope)) if _is_public(services, key) else None
+    members = _members(services, key).items()
+    shown = [_shown(state.accounts.by_id[id], member) for id, member in members if seen is None or id in seen]
     return json_response(services, sorted(shown, key=lambda member: member.user))
 
 
 @api.Route(
     "GET /rooms/{room}/members/{user}",
     "getRoomMember",
-    "One member of a private room",
+    "One member of a private room, or one owner of a public one",
     call=api.Call("member(room, user)"),
     answers=api.answer(RoomMember, "The member"),
     errors=(400, 401, 403, 404, 422, 503),
@@ -235,13 +240,16 @@ async def _get_room_member(services: Services, request: Request) -> Response:
 @api.Route(
     "PUT /rooms/{room}/members/{user}",
     "putRoomMember",
-    "Add an account to a private room, or change its role",
+    "Add an account to a private room, or change its role in any room",
     call=None,
     answers=api.answer(RoomMember, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         f"{_MANAGERS} The last owner stays one (409 `last_owner`). A disabled owner does not count as another owner."
-        f" If all owners are disabled, an administrator can name a new one. {_IN_TRASH}"
+        f" If all owners are disabled, an administrator can name a new one. {_IN_TRASH}\n\n"
+        "A public room needs `Role`, and may be left without an owner. Its new owner joins it, and must not be external"
+        " (409 `owner_external`). Its owners change its settings, post announcements, name owners and add external"
+        " people. Unlike those of a private room, they delete neither the room nor other people's messages."
     ),
     body=api.json_body(NewRoomMember) | {"required": False},
 )
@@ -249,6 +257,8 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     services.post_limit.check(request.scope.get("client"), session_of(request.scope))
     role = (await read_shape(request, services.config, NewRoomMember, is_optional=True)).role
     key, session = await _prepare_change(services, request)
+    if _is_public(services, key) and services.visibility.sees(session, key):
+        return await _set_role_in_public(services, request, key, given(role))
     by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
     if account is None or not services.visibility.sees_person(session, account):
@@ -261,6 +271,20 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     if (member := _members(services, key).get(account.id)) is None:
         raise Problem("not_a_member", "This account was added, but somebody else removed it at once.")
     return json_response(services, _shown(account, member))
+
+
+async def _set_role_in_public(services: Services, request: Request, key: bytes, role: RoomRole | None) -> Response:
+    session, state = session_of(request.scope), services.replica.state
+    if role is None:  # Whoever adds a member in this way takes the room for private.
+        raise Problem("room_not_found", 'This room is public, so it has no members. "Role":"owner" names an owner.')
+    by = (await room_manager(services, caller_of(request.scope), key)).by
+    if (account := state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
+        raise Problem("account_not_found")
+    await commit_account_change(services, session, SetOwner(account.id, role is RoomRole.OWNER, *by).command(key))
+    if role is RoomRole.OWNER and session is not None and not account.disabled:
+        await add_colleague(services, session, key, account)
+    since_ms = state.owners.of(key).get(account.id, state.applied_time_ms)
+    return json_response(services, _shown(account, Member(role, since_ms)))
 
 
 @api.Route(
@@ -292,9 +316,17 @@ async def _remove_room_member(services: Services, request: Request) -> Response:
     return no_content(services)
 
 
-def _members(services: Services, key: bytes) -> Mapping[int, Member]:
-    """Return a private room's members. For a room in the trash, those who get it back when it is restored."""
+def _is_public(services: Services, key: bytes) -> bool:
     state = services.replica.state
+    return key not in state.access.rooms and state.is_listed(key)
+
+
+def _members(services: Services, key: bytes) -> Mapping[int, Member]:
+    """Return a private room's members, or a public one's owners. For a private room in the trash, those who get it
+    back when it is restored."""
+    state = services.replica.state
+    if _is_public(services, key):
+        return {id: Member(RoomRole.OWNER, since_ms) for id, since_ms in state.owners.of(key).items()}
     room = state.trash.rooms.get(key) or state.access.rooms.get(key)
     return (room and room.members) or {}
 
@@ -325,15 +357,16 @@ async def _prepare_change(services: Services, request: Request) -> tuple[bytes, 
 
 
 async def _visible_room(services: Services, request: Request) -> bytes:
-    """The key of the private room in the path. Raises Problem unless the client may see its members."""
+    """The key of the room in the path. Raises Problem unless the client may see its members."""
     query = query_of(services, request)
     key = room_of(services, request)
     session = session_of(request.scope)
     require_room(session, key)
     await services.wait_readable(query.local(), query.min_index())
-    if key not in services.replica.state.access.rooms:
+    is_public = _is_public(services, key)
+    if not (services.visibility.sees(session, key) if is_public else key in services.replica.state.access.rooms):
         raise Problem("room_not_found")
-    if services.visibility.role(session, key) is None:
+    if session is None if is_public else services.visibility.role(session, key) is None:
         try:
             administrator(services, caller_of(request.scope))
         except Problem:

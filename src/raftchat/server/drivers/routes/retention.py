@@ -79,7 +79,7 @@ def _key_of(services: Services, request: Request) -> bytes:
 
 async def _manager(services: Services, request: Request, key: bytes) -> Manager:
     return (
-        await room_manager(services, caller_of(request.scope), key)
+        await room_manager(services, caller_of(request.scope), key, erases=True)
         if key
         else cluster_manager(services, caller_of(request.scope))
     )

@@ -10,11 +10,10 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
+from raftchat.chat.migrations import rules
 from raftchat.chat.rooms.settings import ChangeSettings, needs_administrator
 from raftchat.chat.settings.declared import RoomSettings
-from raftchat.chat.settings.setting import Json
 from raftchat.chat.settings.texts import TITLE_MAX_CHARACTERS
-from raftchat.chat.team.member_rights import ChangeOwnRoom
 from raftchat.server.core.access.administration import administers_by_socket, administrator, room_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
@@ -23,7 +22,7 @@ from raftchat.server.core.access.rights import refuse_external, require_room, re
 from raftchat.server.core.actions.read_access import find_room, reach_room
 from raftchat.server.core.actions.rooms import add_colleague, remove_bot
 from raftchat.server.core.actions.settings import storable
-from raftchat.server.core.actions.writers import Writer, admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Problem
@@ -36,7 +35,6 @@ from raftchat.server.drivers.routes.request import own_session, query_of, room_o
 
 _PEOPLE_DEFAULT, _PEOPLE_MAX = 1_000, 10_000
 _RULES = {"Title": Rule(schema={"maxLength": TITLE_MAX_CHARACTERS, "pattern": api.LABEL_PATTERN})}
-_OF_CREATORS = [field.name for field in ChangeOwnRoom.settings]
 
 
 @with_settings(RoomSettings.fields().values(), rules=_RULES)
@@ -76,10 +74,9 @@ async def _get_settings(services: Services, request: Request) -> Response:
     answers=api.answer(RoomSettingsShape, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "For administrators, and for the owners of a private room. Fields that are left out keep their values. From"
+        "For administrators, and for the room's owners. Fields that are left out keep their values. From"
         " the answer on, no node takes a post that the settings forbid. A direct room has no settings (403"
         " `room_direct`). They end with their room, or when a private room becomes public."
-        f" A member may set `{'` and `'.join(_OF_CREATORS)}` of the `OwnRooms` in `GET /me/rights`."
     ),
     body=api.json_body(RoomSettingsChange),
 )
@@ -91,8 +88,12 @@ async def _put_settings(services: Services, request: Request) -> Response:
     state, stored = services.replica.state, await storable(services, RoomSettings, values)
     if key in state.directs.people and services.visibility.sees(writer.session, key):
         raise Problem("room_direct")
-    if await _change_as_creator(services, writer, key, stored):
-        return json_response(services, state.room_settings.get(key))
+    if (
+        writer.session
+        and not writer.session.account.is_admin
+        and state.member_rights.may_change_room(state, writer.session.account.id, key)
+    ):
+        await services.require_level(rules.OWNERS_OF_PUBLIC_ROOMS.since_level)  # That makes its creator its owner.
     manager = await room_manager(services, writer, key)
     require_current(services, writer.session)  # If nothing changes, no entry checks the token again.
     if not state.is_listed(key) or state.access.is_vacant(key):
@@ -101,7 +102,7 @@ async def _put_settings(services: Services, request: Request) -> Response:
         raise Problem("room_direct")
     old = state.room_settings.get(key)
     if stored.get("Archived") and (creator := state.member_rights.creators.get(key)) and creator.has_archived:
-        old = old.changed_by({"Archived": False})  # Archiving it again is a change: its creator can no longer undo it.
+        old = old.changed_by({"Archived": False})  # Below feature level 7, this takes the room from its creator.
     changed = old.differences(stored)
     if manager.owner_of and needs_administrator(changed):
         raise Problem("admin_only")
@@ -114,23 +115,6 @@ async def _put_settings(services: Services, request: Request) -> Response:
     # Administrators also manage rooms that they may not read.
     is_hidden = services.visibility.is_hidden(writer.session, key)
     return json_response(services, new.public().changed_by(values) if is_hidden else new)
-
-
-async def _change_as_creator(services: Services, writer: Writer, key: bytes, values: Json) -> bool:
-    """Commit the change if a member may make it as the room's creator, and return whether they may."""
-    state, session = services.replica.state, writer.session
-    if session is None or session.account.is_admin or session.rooms is not None:
-        return False
-    own = {name: value for name, value in values.items() if name in _OF_CREATORS}
-    if state.room_settings.get(key).differences(values).keys() - own.keys():
-        return False
-    if not state.member_rights.may_change_room(state, session.account.id, key):
-        return False
-    by = writer.acting_as(session.account.id)
-    await commit_account_change(
-        services, session, ChangeOwnRoom.of(own, by=by.account, address=by.address).command(key)
-    )
-    return True
 
 
 @api.Route(
@@ -167,17 +151,17 @@ async def _get_people(services: Services, request: Request) -> Response:
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(
         "For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have"
-        " `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only administrators add an"
-        " external person, who can then read the room's whole history."
+        " `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only its owners and"
+        " administrators add an external person, who can then read the room's whole history."
     ),
 )
 async def _add_person(services: Services, request: Request) -> Response:
     session, key, account = await _person_and_public_room(services, request)
     require_unarchived(services, key)
     if account.is_external:
-        if session is not None and not session.account.is_admin:
-            raise Problem("admin_only", "Only administrators add an external person to a public room.")
-        by = administrator(services, caller_of(request.scope))
+        if session is not None and not (session.account.is_admin or services.visibility.owns(session, key)):
+            raise Problem("owner_only", "Only its owners and administrators add an external person to a public room.")
+        by = (await room_manager(services, caller_of(request.scope), key)).by
         await commit_account_change(services, session, AddToRoom(account.id, *by).command(key))
     else:
         await add_colleague(services, own_session(request), key, account)
@@ -192,13 +176,15 @@ async def _add_person(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(
-        f"{api.ADMINISTRATORS} Also for a room in the trash. Other people leave by themselves (409 `not_external`)."
+        "For administrators, also while the room is in the trash. Its owners may remove an external person."
+        " Other people leave by themselves (409 `not_external`)."
     ),
 )
 async def _remove_person(services: Services, request: Request) -> Response:
-    by = administrator(services, caller_of(request.scope))
+    by = (await room_manager(services, caller_of(request.scope), room_of(services, request))).by
     session, key, account = await _person_and_public_room(services, request, in_trash_too=True)
     if account.id in services.replica.state.bots.by_id:
+        administrator(services, caller_of(request.scope))
         await remove_bot(services, own_session(request), key, account)
     else:
         await commit_account_change(services, session, RemoveFromRoom(account.id, *by).command(key))

@@ -245,10 +245,10 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
     Answers 204 even if there is no such room, so that a repeated request ends like the first. Raises Problem.
     """
     key = services.room_of_segment(segment)
-    manager = await room_manager(services, caller_of(scope), key)
+    manager = await room_manager(services, caller_of(scope), key, erases=True)
     if Query(scope["query_string"], services.config).flag("dry_run", strict=True):
         await services.wait_current()
-        await room_manager(services, caller_of(scope), key)  # The right may have ended meanwhile.
+        await room_manager(services, caller_of(scope), key, erases=True)  # The right may have ended meanwhile.
         require_current(services, manager.session)
         shown = await dry_run_json(services, manager.session, _losses(services, key))
         await json_response(services, shown)(scope, receive, send)

@@ -74,7 +74,7 @@ async def _trash_room(services: Services, request: Request) -> Response:
     state = services.replica.state
     if (trashed := state.trash.rooms.get(key)) and caller.session and trashed.by == caller.session.account.id:
         return no_content(services)  # A repeated request of an owner, who has no role any more.
-    manager = await room_manager(services, caller, key)
+    manager = await room_manager(services, caller, key, erases=True)
     if (refusal := state.trash.refusal(state, key)) is not None:
         raise Problem(refusal)
     if key not in state.trash.rooms:

@@ -216,7 +216,8 @@ def _rooms_of(state: ChatState, account: Account) -> list[str]:
     call=api.Call(is_repeatable=True),
     answers=api.COMMITTED,
     errors=_ACT_ERRORS,
-    description=f"{api.ADMINISTRATORS} All its sessions end, it cannot log in, and its hooks are suspended. {_GRANTS}",
+    description=f"{api.ADMINISTRATORS} All its sessions end, it cannot log in, and its hooks are suspended. {_GRANTS}"
+    " Administrators are told if it leaves anything behind that `POST /users/{user}/handover` would hand over.",
 )
 async def _disable(services: Services, request: Request) -> Response:
     by, account = await admin_and_account(services, request)

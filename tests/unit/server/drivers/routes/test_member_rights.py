@@ -15,56 +15,31 @@ from raftchat.chat.team import commands, member_rights
 from raftchat.chat.team import team as team_part
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.invite import MEMBER_INVITES_MAX
-from raftchat.chat.team.member_rights import ChangeOwnRoom, SetSwitches
+from raftchat.chat.team.member_rights import SetSwitches
 from raftchat.cli import main
 from raftchat.client import MemberRights, OwnRights, SyncClient
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.support.blocks import next_frame
 from tests.support.rest import bearer
+from tests.support.server import club as club_support
+from tests.support.server.club import OK, outcome
 from tests.support.server.people import FAST
-from tests.support.server.team import Door, Team
 from tests.support.server.waits import Wait, during
 from tests.support.server.worker import running
 from tests.support.stand_ins.website import png
 
-ALL_ON, ALL_OFF = (dict.fromkeys(("Rooms", "Invites", "Emoji"), is_on) for is_on in (True, False))
-OK = "ok"
+ALL_ON, ALL_OFF = (dict.fromkeys(("Invites", "Emoji"), is_on) for is_on in (True, False))
 
 
-def outcome(answer):
-    return OK if answer.is_success else answer.json()["code"]
-
-
-class Club(Door):
-    """A closed team with the administrator ada, the members bob and cat, and bob's public room `chess`."""
-
-    commit, create = Team.commit, Team.create
-
-    def __init__(self, worker):
-        super().__init__(worker)
-        self.bob, self.cat = self.join("bob"), self.join("cat")
-        self.administer("PUT", "/team/profile", {"Closed": True})
-        assert self.create("chess", self.bob).is_success
-
-    def administer(self, method, path, body=None):
-        answer = self.ask(method, path, self.ada, body)
-        assert answer.is_success, answer.text
-        return answer
-
-    def switch(self, **switches):
-        return self.administer("PUT", "/team/member-rights", switches).json()
-
-    def change(self, token, room="chess", **settings):
-        return outcome(self.ask("PUT", f"/rooms/{room}/settings", token, settings))
-
+class Club(club_support.Club):
     def add_emoji(self, token, name="pawn-up"):
         return outcome(self.worker.client.put(f"/team/emoji/{name}", content=png(2, 2), headers=bearer(token)))
 
     def attempts(self, token):
-        """Return the outcomes of trying each of the three rights."""
+        """Return the outcomes of trying both rights."""
         invited = self.ask("POST", "/invites", token, {})
-        return [self.change(token, Title="Chess"), outcome(invited), self.add_emoji(token)]
+        return [outcome(invited), self.add_emoji(token)]
 
 
 @pytest.fixture
@@ -72,7 +47,7 @@ def club(tmp_path, monkeypatch):
     monkeypatch.setattr(RaftLink, "files", AsyncMock(return_value=(Holding.STORED, b"")))
     with running(tmp_path, config=FAST) as worker:
         club = Club(worker)
-        assert club.attempts(club.bob) == ["admin_only"] * 3, "all switches are off at first"
+        assert club.attempts(club.bob) == ["admin_only"] * 2, "all switches are off at first"
         assert club.switch(**ALL_ON) == ALL_ON
         yield club
         copy = ChatState.decode(encoded := worker.call(club.state.encode))
@@ -85,7 +60,7 @@ def test_each_switch_gives_only_its_own_right_and_its_use_is_audited(club):
         club.switch(**ALL_OFF | {name: True})
         assert club.attempts(club.bob) == [OK if each == name else "admin_only" for each in ALL_ON]
     acts = {act["What"] for act in club.administer("GET", "/audit").json() if act["By"] == "bob"}
-    assert acts == {"set title as creator", "create invite", "set own emoji"}
+    assert acts == {"create invite", "set own emoji"}
     assert outcome(club.ask("PUT", "/team/member-rights", club.bob, ALL_ON)) == "admin_only"
 
 
@@ -96,51 +71,13 @@ def test_guests_bots_external_people_and_limited_tokens_get_no_right(club):
         club.ask("POST", "/me/tokens", club.bob, {"Label": "a", **more}).json()["Token"]
         for more in ({"Rooms": ["chess"]}, {})
     )
-    assert club.attempts(whole) == [OK, "api_token", OK]
-    assert club.attempts(bot) == club.attempts(limited) == ["admin_only"] * 3
-    assert club.attempts("") == ["login_required"] * 3
+    assert club.attempts(whole) == ["api_token", OK]
+    assert club.attempts(bot) == club.attempts(limited) == ["admin_only"] * 2
+    assert club.attempts("") == ["login_required"] * 2
     club.administer("PUT", "/users/bob/role", {"Role": "external"})
     club.administer("PUT", "/rooms/chess/people/bob")
     assert OK not in club.attempts(club.bob)
     assert club.ask("GET", "/me/rights", club.bob).json() == ALL_OFF | {"OwnRooms": [], "OwnEmoji": []}
-
-
-def test_creating_an_existing_room_does_not_make_one_its_creator(club):
-    club.worker.call(lambda: club.worker.raft.post("posted", "hello"))
-    for room in ("chess", "posted"):
-        assert club.create(room, club.cat).is_success
-        assert club.change(club.cat, room, Archived=True) == "admin_only"
-
-
-def test_creator_may_neither_limit_nor_delete_the_room(club):
-    assert club.change(club.bob, Title="Mine", Announcements=True) == "admin_only"
-    assert outcome(club.ask("DELETE", "/rooms/chess", club.bob)) == "admin_only"
-    assert not club.state.room_settings.of
-
-
-@pytest.mark.parametrize("creator_was_first", [False, True])
-def test_creator_undoes_their_own_archiving_but_not_an_administrators(club, creator_was_first):
-    assert club.change(club.bob, Archived=True) == club.change(club.bob, Archived=creator_was_first) == OK
-    assert club.post(club.cat, room="chess").is_success != creator_was_first
-    assert club.change(club.ada, Archived=True) == OK
-    assert club.change(club.bob, Archived=True) == club.change(club.bob, Archived=False) == "admin_only"
-    club.commit(ChangeOwnRoom(club.account("bob"), "", archived=False).command(b"chess"))  # from a node that lags
-    assert club.state.room_settings.is_archived(b"chess")
-    assert club.change(club.ada, Archived=False) == club.change(club.bob, Title="Back") == OK
-
-
-@pytest.mark.parametrize(
-    "taking",
-    [
-        ("PUT", "/rooms/chess", {"Private": True, "Keep": []}),
-        ("PUT", "/rooms/chess/settings", {"Announcements": True}),
-        ("DELETE", "/rooms/chess"),
-    ],
-)
-def test_creator_loses_a_room_that_an_administrator_takes_over(club, taking):
-    club.administer(*taking)
-    club.post(club.ada, room="chess")
-    assert club.change(club.bob, Title="Mine") == "admin_only"
 
 
 def test_members_invite_creates_only_new_members(club):
@@ -290,10 +227,10 @@ def test_python_client_and_command_set_and_read_the_switches(club):
     club.add_emoji(club.bob)
     with SyncClient(url, token=club.ada) as ada, SyncClient(url, token=club.bob) as bob:
         ada.set_member_rights(invites=False)
-        assert bob.my_rights() == OwnRights(True, False, True, ("chess",), ("pawn-up",))
+        assert bob.my_rights() == OwnRights(False, True, ("chess",), ("pawn-up",))
         done = CliRunner().invoke(main, ["rights", "--no-emoji", "--url", url], env={"RAFTCHAT_TOKEN": club.ada})
         assert "Members may not add emoji." in done.output
-        assert ada.member_rights() == MemberRights(rooms=True, invites=False, emoji=False)
+        assert ada.member_rights() == MemberRights(invites=False, emoji=False)
         bob.set_writing_marks("slack")
         assert (bob.writing_marks(), ada.writing_marks()) == ("slack", "markdown")
 
@@ -306,8 +243,8 @@ def test_command_draws_a_qr_code_only_for_a_link_that_a_phone_can_open(club):
 
 
 def test_deleted_account_leaves_no_invite_ownership_or_marks(club):
-    assert club.attempts(club.bob) == [OK] * 3
+    assert club.attempts(club.bob) == [OK] * 2
     assert club.ask("PUT", "/me/writing", club.bob, {"Marks": "slack"}).is_success
     club.administer("DELETE", "/users/bob")
     rights, invites = club.state.member_rights, club.state.team.invites.values()
-    assert not any((rights.creators, rights.emoji_owners, club.state.markup, *(each.by_member for each in invites)))
+    assert not any((club.state.owners, rights.emoji_owners, club.state.markup, *(each.by_member for each in invites)))

@@ -445,6 +445,8 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/team/grants/{id}", "delete"): [("/team/grants/hook-1", b"", 404)],
         ("/team/grants/{id}/confirm", "post"): [("/team/grants/hook-1/confirm", b"", 404)],
         ("/users/{user}/grants", "get"): [("/users/eve/grants", b"", 404)],
+        ("/users/{user}/holdings", "get"): [("/users/eve/holdings", b"", 404)],
+        ("/users/{user}/handover", "post"): [("/users/eve/handover", b"{", 400)],
         ("/users/{user}/sole-rooms", "get"): [("/users/eve/sole-rooms", b"", 404)],
         ("/users/{user}/hooks", "get"): [("/users/eve/hooks", b"", 404)],
         ("/users/{user}/hooks/{id}/take-over", "post"): [("/users/eve/hooks/1/take-over", b"", 404)],

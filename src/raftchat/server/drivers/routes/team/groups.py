@@ -4,41 +4,55 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from msgspec import Meta
+from msgspec import UNSET, Meta, UnsetType
+from msgspec.structs import replace
 from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import check_account_name
-from raftchat.chat.audit.record import Values, list_value
 from raftchat.chat.conversation.mentions import means_everybody
 from raftchat.chat.errors import Refused
-from raftchat.chat.team.groups import GROUPS_MAX, USERS_MAX, set_group
-from raftchat.server.core.access.administration import cluster_manager
+from raftchat.chat.migrations import rules
+from raftchat.chat.rooms.owners import unfit_owner
+from raftchat.chat.team import groups
+from raftchat.chat.team.groups import GROUPS_MAX, USERS_MAX, audited_change, names_of, set_group
+from raftchat.server.core.access.administration import Manager, cluster_manager
+from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.actions.writers import admit, logged_in
 from raftchat.server.core.feeds.team_lists import GroupsFeed
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
-from raftchat.server.core.http.problems import Kind, Problem, declare, refused_name
+from raftchat.server.core.http.problems import Kind, Problem, declare, refused_command, refused_name
 from raftchat.server.core.http.query import user_of_segment
-from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.http.shape import Rule, Shape, given, missing
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import account_session, settle_read
 
 declare("too_many_groups", Kind(409, False, "The team has {max:,} groups.", max=GROUPS_MAX))
+declare("group_owner_only", Kind(403, False, "Only owners of this group, and administrators, may do this."))
 
+_OWNERS_LEVEL = rules.OWNERS_OF_PUBLIC_ROOMS.since_level
 _NAME_PATTERN = "^(?!.*[@/])" + api.NAME_PATTERN.removeprefix("^")
 
 
+_Names = Annotated[list[str], Meta(max_length=USERS_MAX)]
+
+
 class GroupUsers(Shape):
-    users: Annotated[list[str], Meta(max_length=USERS_MAX), Rule("The names of accounts.")]
+    users: Annotated[_Names | UnsetType, Rule("The names of accounts. A new group needs it.")] = UNSET
+    owners: Annotated[
+        _Names | UnsetType, Rule("Who may change the group. They need not be in it. A new group's default: you.")
+    ] = UNSET
 
 
 class Group(Shape):
     name: str
     users: list[str]
+    owners: Annotated[list[str] | UnsetType, Rule("Left out if it has none.")] = UNSET
 
 
 @api.Route(
@@ -61,35 +75,61 @@ async def _get_groups(services: Services, request: Request) -> Response:
 @api.Route(
     "PUT /team/groups/{name}",
     "putGroup",
-    "Create a group, or replace its people",
+    "Create a group, or replace its people or owners",
     call=None,
     answers=api.answer(Group, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 503, 507),
     description=(
-        f"{api.ADMINISTRATORS} `@name` in a message mentions those of them who may read its room. A group gives no"
+        "For administrators, and for the owners of an existing group. Fields that are left out keep their values."
+        " `@name` in a message mentions those of its people who may read the room. A group gives no"
         " rights. No account and no other group may have its name, or one that looks like it (409 `name_taken`)."
     ),
     parameters=[api.path("name", {"type": "string", "pattern": _NAME_PATTERN}, "As for an account, without `@`.")],
     body=api.json_body(GroupUsers),
 )
 async def _put_group(services: Services, request: Request) -> Response:
-    cluster_manager(services, caller_of(request.scope))
-    typed, new = user_of_segment(request.path_params["name"]), await read_shape(request, services.config, GroupUsers)
+    caller, typed = caller_of(request.scope), user_of_segment(request.path_params["name"])
+    if caller.session is None:
+        cluster_manager(services, caller)
+    new = await read_shape(request, services.config, GroupUsers)
     await services.wait_current()
-    manager, old = cluster_manager(services, caller_of(request.scope)), services.replica.state.groups.resolve(typed)
+    state = services.replica.state
+    manager = _administrator_unless_owner(services, caller, old := state.groups.resolve(typed))
+    if new.users is UNSET and (old is None or new.owners is UNSET):
+        raise missing("Users", {})
     name = old.name if old else _free_name(services, typed)
-    accounts = {_account(services, user) for user in new.users}
-    before, after = set(old.accounts if old else ()), {each.id for each in accounts}
-    values: Values = {
-        "Users": _names(services, after),
-        "Added": _names(services, after - before),
-        "Removed": _names(services, before - after),
-    }
-    await manager.audit(services, "set group", name, values)
-    await commit_account_change(
-        services, manager.session, set_group(name, after).command(), principal=manager.principal()
-    )
-    return json_response(services, Group(name, sorted(each.name for each in accounts)))
+    accounts, owners = (_accounts(services, given(names)) for names in (new.users, new.owners))
+    for id in set(owners or ()) - set(old.owners if old else ()):
+        if refusal := unfit_owner(state.accounts.by_id[id]):
+            raise refused_command(refusal)
+    if owners is None and old is None and caller.session is not None and state.level >= _OWNERS_LEVEL:
+        owners = [caller.session.account.id]
+    change = set_group(name, accounts, owners)
+    values = audited_change(state, old, change)
+    if owners is not None:
+        await services.require_level(_OWNERS_LEVEL)
+    if manager is None:
+        by = caller.acting_as(logged_in(admit(services, caller)).account.id)
+        await commit_account_change(
+            services, caller.session, replace(change, by=by.account, address=by.address).command()
+        )
+    else:
+        await manager.audit(services, "set group", name, values)
+        await commit_account_change(services, caller.session, change.command(), principal=manager.principal())
+    group = state.groups.named(name) or groups.Group(name, (), ())  # Somebody else may have removed it at once.
+    return json_response(services, Group(name, names_of(state, group.accounts), names_of(state, group.owners) or UNSET))
+
+
+def _administrator_unless_owner(services: Services, caller: Caller, group: groups.Group | None) -> Manager | None:
+    """Return None for an owner of the group who is no administrator. Raises Problem for those who are neither."""
+    session = caller.session
+    if session is None or session.account.is_admin or session.rooms is not None or session.account.is_external:
+        return cluster_manager(services, caller)
+    if group is None or not group.owners:
+        return cluster_manager(services, caller)
+    if session.account.id not in group.owners:
+        raise Problem("group_owner_only")
+    return None
 
 
 @api.Route(
@@ -113,9 +153,8 @@ async def _delete_group(services: Services, request: Request) -> Response:
     return no_content(services)
 
 
-def _names(services: Services, ids: set[int]) -> list[str]:
-    """Return the accounts' names, sorted, as a value for the audit log."""
-    return list_value(sorted(services.replica.state.accounts.by_id[id].name for id in ids))
+def _accounts(services: Services, users: list[str] | None) -> list[int] | None:
+    return None if users is None else [_account(services, user).id for user in users]
 
 
 def _free_name(services: Services, name: str) -> str:

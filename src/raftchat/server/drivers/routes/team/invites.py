@@ -15,6 +15,7 @@ from raftchat.chat.accounts.account_commands import By, Role, requester
 from raftchat.chat.accounts.accounts import ACCOUNTS_MAX, Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.mail.commands import QueueInvite
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands
 from raftchat.chat.team.invite import (
@@ -63,7 +64,7 @@ _STATES = {None: "valid", "invite_expired": "expired", "invite_used_up": "used u
 _WHO = f"{api.ADMINISTRATORS} With `Invites` of `/team/member-rights`, also for members and their own invites."
 _MEMBER_BOUNDS = (
     f"A member's invite is for at most {MEMBER_USES_MAX} people, lasts at most"
-    f" {format_duration(MEMBER_LIFETIME_MS)}, and is not for external people."
+    f" {format_duration(MEMBER_LIFETIME_MS)}, and brings external people only into rooms that they own."
 )
 
 declare(
@@ -234,6 +235,8 @@ async def _create_invite(services: Services, request: Request) -> Response:
     if is_member:
         admit(services, caller_of(request.scope))
         _require_member_bounds(services, by, wish)
+        if wish.role == "external":
+            await services.require_level(rules.OWNERS_OF_PUBLIC_ROOMS.since_level)
     await _require_joinable(services, session_of(request.scope), wish.rooms or [], must_exist=wish.role == "external")
     until_ms = checked_end_ms(services, session_of(request.scope), Role(wish.role), wish.until)
     lifetime_ms, is_external = wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.role == "external"
@@ -333,11 +336,12 @@ def _invites_for(services: Services, by: By, is_member: bool) -> list[Invite]:
 
 def _require_member_bounds(services: Services, by: By, wish: InviteWish) -> None:
     """Refuse what only an administrator's invite may do. A hidden room gets the same answer as a missing one."""
-    if wish.role != "member" or (wish.uses or 0) > MEMBER_USES_MAX or (wish.lifetime_ms or 0) > MEMBER_LIFETIME_MS:
+    state, is_external = services.replica.state, wish.role == "external"
+    is_too_large = (wish.uses or 0) > MEMBER_USES_MAX or (wish.lifetime_ms or 0) > MEMBER_LIFETIME_MS
+    if is_too_large or (is_external and not wish.rooms):
         raise Problem("admin_only", _MEMBER_BOUNDS)
-    state = services.replica.state
     for room in wish.rooms or ():
-        if not (state.is_listed(room.encode()) and member_may_add_to(state, by.account, room)):
+        if not (state.is_listed(room.encode()) and member_may_add_to(state, by.account, room, external=is_external)):
             raise Problem("room_not_found", f"There is no room {room!r} that you can add people to.")
 
 

@@ -13,7 +13,7 @@ from raftchat.server.core.access.administration import administrator, require_pa
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.feeds.member_rights import MemberRights
+from raftchat.server.core.feeds.member_rights import MemberRights, OwnRooms
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.shape import Rule, Shape, given
@@ -24,13 +24,12 @@ _Switch = bool | UnsetType
 
 
 class MemberRightsChange(Shape):
-    rooms: _Switch = UNSET
     invites: Annotated[_Switch, Rule("`false` also revokes all invites of members.")] = UNSET
     emoji: _Switch = UNSET
 
 
 class OwnRights(MemberRights):
-    own_rooms: Annotated[list[str], Rule("The rooms that the account may retitle and archive as their creator.")]
+    own_rooms: OwnRooms
     own_emoji: Annotated[list[str], Rule("The emoji that it added as a member, and may replace or remove.")]
 
 
@@ -45,13 +44,13 @@ class OwnRights(MemberRights):
 )
 async def _get_switches(services: Services, request: Request) -> Response:
     await settled_administrator(services, caller_of(request.scope), query_of(services, request))
-    return json_response(services, MemberRights(*services.replica.state.member_rights.switches))
+    return json_response(services, MemberRights.of(services.replica.state.member_rights.switches))
 
 
 @api.Route(
     "PUT /team/member-rights",
     "putMemberRights",
-    "Let members change their rooms, invite people, or add emoji",
+    "Let members invite people or add emoji",
     answers=api.answer(MemberRights, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
     description=(
@@ -65,15 +64,15 @@ async def _put_switches(services: Services, request: Request) -> Response:
     body = await read_shape(request, services.config, MemberRightsChange)
     if body.invites is True:
         require_password_login(by, caller)
-    change = SetSwitches(by.account, given(body.rooms), given(body.invites), given(body.emoji), by.address)
+    change = SetSwitches(by.account, None, given(body.invites), given(body.emoji), by.address)
     await commit_account_change(services, caller.session, change.command())
-    return json_response(services, MemberRights(*services.replica.state.member_rights.switches))
+    return json_response(services, MemberRights.of(services.replica.state.member_rights.switches))
 
 
 @api.Route(
     "GET /me/rights",
     "getMyRights",
-    "What the team's switches for members let the account do",
+    "What the team's switches for members let the account do, and what it owns",
     answers=api.answer(OwnRights),
     errors=(400, 401, 403, 503),
     description="For external people and bots, all are off. Administrators may do all of it either way.",
@@ -85,6 +84,6 @@ async def _get_own_rights(services: Services, request: Request) -> Response:
     state, account = services.replica.state, session.account.id
     rights = state.member_rights
     switches = rights.switches_for(session.account)
-    created = (key for key, creator in rights.creators.items() if creator.account == account)
-    rooms = sorted(key.decode() for key in created if rights.may_change_room(state, account, key))
-    return json_response(services, OwnRights(*switches, rooms, rights.emoji_of(account) if switches.emoji else []))
+    rooms = [key.decode() for key in state.owners.rooms_of(state, account)]
+    emoji = rights.emoji_of(account) if switches.emoji else []
+    return json_response(services, OwnRights(switches.invites, switches.emoji, rooms, emoji))

@@ -1,0 +1,1 @@
+"""Handing over what one account looks after to others, as when its person leaves."""

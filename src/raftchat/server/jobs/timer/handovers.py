@@ -1,0 +1,120 @@
+"""On the leader: tells an heir what they have got, and the administrators what a disabled account still holds."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable, Iterable
+from functools import partial
+
+from raftchat.chat.conversation.escaping import as_room, as_text
+from raftchat.chat.handover.handovers import ADMINISTRATORS, HandoverTold, News
+from raftchat.chat.handover.holdings import groups_held, rooms_held
+from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.faults import Postponed
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.translation import Markdown, load_catalog_for
+
+log = logging.getLogger(__name__)
+
+_LOOK_S = 2.0
+_NAMED_MAX = 10
+"""Rooms or groups in one line, so that a notice stays within the size of a message."""
+
+
+def _listed(names: Iterable[str], shown: Callable[[str], str] = as_room) -> str:
+    distinct = sorted(set(names))
+    return ", ".join([*map(shown, distinct[:_NAMED_MAX]), *["…"] * (len(distinct) > _NAMED_MAX)])
+
+
+def _lines(news: News, words: Markdown) -> str:
+    lines = [
+        news.rooms and words.t("Rooms: {rooms}", rooms=_listed(news.rooms)),
+        news.groups and words.t("Groups: {groups}", groups=_listed(news.groups, as_text)),
+        news.hooks and words.t("Webhooks in {rooms}", rooms=_listed(news.hooks)),
+        news.reminders and words.t("Reminders for {rooms}", rooms=_listed(news.reminders)),
+        news.tasks and words.tn("{count} open task", "{count} open tasks", news.tasks),
+    ]
+    return "\n".join(f"- {line}" for line in lines if line)
+
+
+def heir_text(name: str | None, news: News, words: Markdown) -> str:
+    """`name`: of the former holder, or None if that account is deleted."""
+    if name is None:
+        head = words.t("You have taken these over from a deleted account:")
+    else:
+        head = words.t("You have taken these over from {name}:", name=as_text(name))
+    advice = words.t("The webhooks keep their secret URLs. Replace those that their former owner must not use.")
+    return "\n\n".join([f"📦 {head}", _lines(news, words), *[advice] * bool(news.hooks)])
+
+
+def left_behind_text(name: str, held: News, words: Markdown) -> str:
+    head = words.t("The account {name} is disabled, and nobody looks after these:", name=as_text(name))
+    advice = words.t("Its webhooks and reminders have stopped.") if held.hooks or held.reminders else ""
+    way = words.t("To name a successor, choose “Hand over” in the account’s menu under Users.")
+    return f"📦 {head}\n\n{_lines(held, words)}\n\n{f'{advice} {way}'.strip()}"
+
+
+class HandoverNotices:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._postponed = Postponed(services.faults, services.clock_s, "posting a notice about a handover")
+        self._seen: dict[tuple[int, int], News] = {}
+        """The news at the last look. A handover takes many entries, and its notice waits until they have ended."""
+
+    async def run(self) -> None:
+        """For one worker of each node."""
+        failure = ""
+        while True:
+            await asyncio.sleep(_LOOK_S)
+            try:
+                await self.serve()
+                failure = ""
+            except Problem as problem:
+                if problem.code != failure:
+                    log.warning("Notices about handovers wait: %s", problem.code)
+                failure = problem.code
+
+    async def serve(self) -> None:
+        """Post the notices that have not changed since the last call. Raises Problem."""
+        services = self._services
+        if not (services.replica.replayed and services.is_ready and services.link.leads):
+            return
+        pending = services.replica.state.handovers.news
+        before, self._seen = self._seen, dict(pending)
+        for people, news in before.items():
+            if services.replica.state.handovers.news.get(people) == news and people not in self._postponed:
+                with self._postponed.on_error(people):
+                    await self._notify(*people, news)
+
+    async def _notify(self, account: int, heir: int, news: News) -> None:
+        services = self._services
+        readers, write = self._message(account, heir, news)
+        for reader in readers:
+            sender = await sender_account(services)
+            text = write(Markdown(await load_catalog_for(services.replica.state, reader)))
+            label = f"handover {account} {news.changed_at}"
+            await post_once(services, {sender.id, reader}, encode_notice(sender, text), label)
+        await commit_change(services, HandoverTold(account, heir, news.changed_at).command())
+
+    def _message(self, account: int, heir: int, news: News) -> tuple[list[int], Callable[[Markdown], str]]:
+        """The accounts to tell, and the function that writes the text."""
+        state = self._services.replica.state
+        by_id, former = state.accounts.by_id, state.accounts.by_id.get(account)
+        if heir != ADMINISTRATORS:
+            readers = [heir] if any(news[1:]) and not by_id[heir].disabled else []
+            return readers, partial(heir_text, former and former.name, news)
+        assert former is not None
+        rooms = {key.decode(): each for key, each in rooms_held(state, account).items()}
+        held = News(
+            news.changed_at,
+            tuple(room for room, each in rooms.items() if each.is_sole_owner),
+            tuple(group.name for group in groups_held(state, account)),
+            tuple(room for room, each in rooms.items() if each.hooks),
+            tuple(room for room, each in rooms.items() if each.reminders),
+            sum(len(each.tasks) for each in rooms.values()),
+        )
+        admins = [id for id, each in by_id.items() if each.is_admin and not each.disabled]
+        return admins if former.disabled and any(held[1:]) else [], partial(left_behind_text, former.name, held)

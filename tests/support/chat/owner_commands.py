@@ -1,0 +1,35 @@
+"""Random commands about the owners of public rooms and groups, and handovers, for the simulator and the sweeps."""
+
+from __future__ import annotations
+
+from random import Random
+
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.commands import Command
+from raftchat.chat.handover.handovers import ITEMS_MAX, HandOverGroups, HandOverRoom, HandoverTold
+from raftchat.chat.handover.holdings import groups_held, heir_of, rooms_held
+from raftchat.chat.rooms.owners import SetOwner
+from raftchat.chat.state import ChatState
+from raftchat.chat.team.groups import SetGroup, set_group
+
+
+def about_owners(random: Random, state: ChatState, key: bytes, account: int) -> list[Command]:
+    """Changes of owners, the steps of a handover from the account, and the ends of pending notices."""
+    other = random.choice(sorted(state.accounts.by_id) or [account])
+    commands = [
+        SetOwner(account, True, LOCAL_ADMIN, "::1").command(key),
+        SetOwner(other, random.random() < 0.6, account, "::1").command(key),
+        set_group("owned", [other], [account]).command(),
+        HandOverRoom(account, other, LOCAL_ADMIN, "::1", [1], [2], [3]).command(key),
+    ]
+    for group in state.groups.all():
+        commands += [SetGroup(group.name, group.guards, None, [other], by).command() for by in group.owners[:1]]
+    for holder in (account, other) if other in state.accounts.by_id else ():
+        successor = random.choice(sorted(state.accounts.by_id))
+        commands += [HandOverGroups(holder, successor, LOCAL_ADMIN, "::1").command()] * len(groups_held(state, holder))
+        for room, held in rooms_held(state, holder).items():
+            heir = heir_of(state, holder, room, successor) or successor
+            lists = (ids[:ITEMS_MAX] for ids in (held.hooks, held.reminders, held.tasks))
+            commands.append(HandOverRoom(holder, heir, LOCAL_ADMIN, "::1", *lists).command(room))
+    news = list(state.handovers.news.items())[:1]
+    return commands + [HandoverTold(*people, each.changed_at).command() for people, each in news]
