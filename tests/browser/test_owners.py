@@ -64,9 +64,7 @@ def test_lead_runs_an_announcement_room_and_a_group(new_context, node):
     bob.get_by_role("button", name="Owner: cat").click()
     check(bob, "owners-group")
     bob.get_by_role("button", name="Save").click()
-    expect(bob.locator("#my-groups li")).to_contain_text(
-        "Owners: \u2068bob\u2069, \u2068cat\u2069", use_inner_text=True
-    )
+    expect(bob.locator("#my-groups li")).to_contain_text("Owners: bob, cat")
     check(bob, "owners-groups")
 
 
@@ -74,7 +72,12 @@ def test_one_dialog_disables_a_leaver_and_hands_everything_over(new_context, nod
     administer, bob = team(node), device(node, "bob")
     bob("PUT", "/rooms/builds", Create=True)
     bob("POST", "/rooms/builds/hooks", Label="CI")
-    bob("POST", "/rooms/builds/reminders", Message="Stand-up", Repeat={"Every": "day", "Time": "09:00", "TimeZone": "UTC"})
+    bob(
+        "POST",
+        "/rooms/builds/reminders",
+        Message="Stand-up",
+        Repeat={"Every": "day", "Time": "09:00", "TimeZone": "UTC"},
+    )
     bob("PUT", "/rooms/salaries", Private=True)
     bob("PUT", "/rooms/salaries/members/dan")
     bob("PUT", "/rooms/drafts", Private=True)
@@ -96,5 +99,5 @@ def test_one_dialog_disables_a_leaver_and_hands_everything_over(new_context, nod
     choose(ada, "bob", "Hand over")
     expect(ada.locator("#holdings li")).to_have_count(1)
     cat = visit_as(new_context().pages[0], node, "cat", "/#//inbox")
-    expect(cat.get_by_text("You have taken these over")).to_be_visible(timeout=20_000)
+    expect(cat.get_by_text("You have taken these over").first).to_be_visible(timeout=20_000)
     photograph(cat, "handover-notice")

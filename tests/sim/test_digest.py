@@ -318,6 +318,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "mailboxes",
                 "lapses",
                 "openness",
+                "owners",
             ],
         ),
         (dict.fromkeys(("Externals", "Factors", "Alerts")), ["externals", "factors", "alerts"]),
