@@ -280,6 +280,8 @@ export class RaftChat extends Calls {
   download(file: StoredFile, options?: Rendition & { range?: readonly [start: number, end: number]; signal?: AbortSignal }): Promise<Blob>;
   /** A ZIP file with all that the account wrote and uploaded. It needs the token of a login. */
   downloadOwnData(options?: { signal?: AbortSignal }): Promise<Blob>;
+  /** A ZIP file with web pages of a room or a thread. `from` and `to` are days or times, and both are included. */
+  downloadTranscript(options: { room: string; from?: string | Date; to?: string | Date; thread?: number; timeZone?: string; language?: string; signal?: AbortSignal }): Promise<Blob>;
   fileUrl(file: StoredFile, options?: Rendition & { download?: boolean }): string;
   setAvatar(picture: Bytes | null): Promise<Put["me/avatar"]["Hash"] | null>;
   setLogo(picture: Bytes | null): Promise<Put["team/logo"]["Hash"] | null>;

@@ -107,10 +107,19 @@ export class FileCalls {
     });
   }
 
-  // It is not repeated at other nodes, because each attempt costs a node the whole archive.
   async ownData({ signal } = {}) {
-    const { ID } = await this.#chat.askForOwnData();
-    const url = requestURL(`me/downloads/${ID}`, this.#chat.node);
+    return this.#archive(`me/downloads/${(await this.#chat.askForOwnData()).ID}`, {}, signal);
+  }
+
+  async transcript({ room, from, to, thread, timeZone, language, signal }) {
+    const path = `rooms/${encodeURIComponent(await this.#chat.resolveRoom(room))}/transcript`;
+    return this.#archive(path, { from, to, thread, time_zone: timeZone, language }, signal);
+  }
+
+  // It is not repeated at other nodes, because each attempt costs a node the whole archive.
+  async #archive(path, query, signal) {
+    const url = requestURL(path, this.#chat.node);
+    for (const [name, value] of Object.entries(query)) if (value != null) url.searchParams.set(name, value.toISOString?.() ?? value);
     const token = this.#tokenAt(url);
     try {
       return await (await accepted(await this.#io.fetch(url, { headers: token ? { Authorization: `Bearer ${token}` } : {}, signal }))).blob();

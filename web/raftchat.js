@@ -534,6 +534,11 @@ export class RaftChat extends Calls {
     return this.#files.ownData(options);
   }
 
+  // A room for a period, or a thread, as a Blob with a ZIP file. options: room, from, to, thread, timeZone, language, signal.
+  downloadTranscript(options) {
+    return this.#files.transcript(options);
+  }
+
   // Its address at the current node, for guests and the cookie. options: preview, thumbnail, download.
   fileUrl(file, options) {
     return this.#files.url(file, options);

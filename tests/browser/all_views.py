@@ -196,7 +196,7 @@ def room(walker: Walker, team: Team) -> None:
     in_room(walker)
     walker.peek_at_all("#head")
     beside_the_room(walker)
-    for item in ("Edit topic", "Jump to date", "Create a poll"):
+    for item in ("Edit topic", "Jump to date", "Download messages", "Create a poll"):
         walker.peek("#to-settings", "More…", item)
     for button in walker.page.locator("#log .confirmation .missing").all():
         walker.peek(button)

@@ -22,4 +22,12 @@ export function mountLazyDialogs(app) {
   app.showRoomMenu = (opener, room) => useMenu((menus) => menus.showRoomMenu(app, opener, room));
 
   slots.roomActions.add((room) => [{ label: t("Jump to date"), icon: "calendar", run: () => app.jumpToDate(room) }], 30);
+
+  const useTranscripts = onDemand(app, async () => (await import("../dialogs/transcript.js")).mountTranscripts(app));
+  slots.roomActions.add((room) => [
+    app.store.account && { label: t("Download messages"), icon: "download", run: () => useTranscripts((download) => download.ofRoom(room)) },
+  ], 90);
+  slots.messageActions.add((room, { ID, Replies }) => [
+    app.store.account && Replies && { label: t("Download thread"), icon: "download", run: () => useTranscripts((download) => download.ofThread(room, ID)) },
+  ], 90);
 }

@@ -76,6 +76,8 @@ const COMPLETE = {
   language_invalid: t("The server does not know this language."),
   device_not_found: t("This device no longer gets push notifications."),
   too_many_downloads: t("Too many downloads at the moment. Try again later."),
+  transcript_empty: t("There are no messages in this period."),
+  transcript_too_large: t("This period has too many messages for one download. Choose a shorter one."),
   too_many_tests: t("Wait a few seconds before the next test."),
 
   room_direct: t("Nobody can join or leave a direct conversation, and it stays private."),

@@ -6,13 +6,13 @@ import os
 from collections.abc import Sequence
 
 from raftchat.client.accounts import AccountCalls
+from raftchat.client.archives import ArchiveCalls
 from raftchat.client.bots import BotCalls
 from raftchat.client.cluster import ClusterCalls
 from raftchat.client.files import FileCalls
 from raftchat.client.inbox import InboxCalls
 from raftchat.client.interactions import InteractionCalls
 from raftchat.client.messages import MessageCalls
-from raftchat.client.own_data import OwnDataCalls
 from raftchat.client.position_file import PositionFile
 from raftchat.client.rooms import RoomCalls
 from raftchat.client.schedule import ScheduleCalls
@@ -32,7 +32,7 @@ class Client(
     FileCalls,
     RoomCalls,
     AccountCalls,
-    OwnDataCalls,
+    ArchiveCalls,
     TeamCalls,
     BotCalls,
     InteractionCalls,

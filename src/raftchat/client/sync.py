@@ -294,3 +294,4 @@ class SyncClient(SyncPlainCalls):
     room_tasks = _each(Client.room_tasks)
 
     download_own_data = _call(Client.download_own_data)
+    download_transcript = _call(Client.download_transcript)

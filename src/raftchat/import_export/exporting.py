@@ -87,6 +87,15 @@ def export(
     return read_directory(data_dir, write)
 
 
+def readable_rooms(state: ChatState, account: Account | None, *, is_whole: bool) -> set[bytes]:
+    """Return the rooms of an export: all if it `is_whole`, else those that the account may read, or the public ones."""
+    private = state.access.rooms if is_whole else state.access.of(account.id if account else 0)
+    public = (state.rooms.keys() | state.my_rooms.created.keys()) - state.access.rooms.keys()
+    if account is not None:
+        public = {key for key in public if state.may_read(account.id, key)}
+    return public | {key for key in private if not state.access.is_vacant(key)}
+
+
 def read_directory(data_dir: str, write: _Write) -> Written:
     """Read a data directory, and pass its state and log to `write`.
 
@@ -183,13 +192,9 @@ class _Export:
         account = state.accounts.named(seen_by) if seen_by else None
         if seen_by and account is None:
             raise StorageError(f"there is no account {seen_by}")
-        private = state.access.rooms if self._is_whole else state.access.of(account.id if account else 0)
-        public = (state.rooms.keys() | state.my_rooms.created.keys()) - state.access.rooms.keys()
         self._people = None if account is None else people_seen_by(state, account.id)
-        if account is not None:
-            public = {key for key in public if state.may_read(account.id, key)}
-        self._keys = sorted(public | {key for key in private if not state.access.is_vacant(key)})
-        self._key_set = set(self._keys)
+        self._key_set = readable_rooms(state, account, is_whole=self._is_whole)
+        self._keys = sorted(self._key_set)
         self._messages = 0
         self._orphaned: set[int] = set()
         """The threads so far whose first message is gone."""

@@ -4,23 +4,18 @@
     pages/messages-1.html, json/messages-1.jsonl  a list, in parts of bounded size
     files/1-plan.pdf                              each uploaded file, once
 
-Memory holds one part of a list, the IDs of the messages, and the name of each file. A ZIP file ends with its table of
-contents, so programs refuse one that broke off.
+Memory holds one part of a list, the IDs of the messages, and the name of each file.
 """
 
 from __future__ import annotations
 
-import asyncio
-import re
-import time
-import zipfile
-from collections.abc import AsyncIterator, Callable
-from typing import IO, Any, Protocol
+from collections.abc import Callable
 
 import orjson
 
 from raftchat.chat.files.attachments import picture_type
 from raftchat.chat.time_zones import zone_named
+from raftchat.common.archives import Host, Target, Unreadable, portable_name
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import Catalog
 from raftchat.personal_data import account, audit, writings
@@ -29,26 +24,6 @@ from raftchat.personal_data.subject import Row, Rows, Subject
 
 PART_MAX_BYTES = 2 * 1024 * 1024
 """The size at which a list goes on in a new part, which a browser still opens quickly."""
-_NAME_MAX_BYTES = 150
-_UNSAFE = re.compile(r'[\x00-\x1f\x7f-\x9f<>:"/\\|?*\u200e\u200f\u202a-\u202e\u2066-\u2069]|[. ]\Z')
-"""What Windows refuses in a file's name, or what would disguise its ending."""
-
-
-class Unreadable(Exception):
-    """An uploaded file cannot be read."""
-
-
-class Host(Protocol):
-    """What the archive needs of the process that makes it. An error of any method ends the archive unfinished."""
-
-    async def pause(self) -> None:
-        """Called after each small step, so that other work can go on."""
-
-    async def write(self, data: bytes) -> None: ...
-
-    def read(self, file: Row) -> AsyncIterator[bytes]:
-        """Yield the bytes of a file in at least one piece. If `Unreadable` comes before the first, the archive lists
-        the file as missing."""
 
 
 def _lists(words: Catalog) -> dict[str, tuple[str, Callable[[Subject], Rows]]]:
@@ -68,33 +43,11 @@ def _lists(words: Catalog) -> dict[str, tuple[str, Callable[[Subject], Rows]]]:
     }
 
 
-class _Outbox:
-    """Collects what `zipfile` writes. It cannot seek, so each entry's size follows its data."""
-
-    def __init__(self) -> None:
-        self._data = bytearray()
-
-    def write(self, data: Any) -> int:
-        self._data += data
-        return len(data)
-
-    def flush(self) -> None:
-        pass
-
-    def close(self) -> None:
-        pass
-
-    def take(self) -> bytes:
-        data, self._data = bytes(self._data), bytearray()
-        return data
-
-
 class Archive:
-    def __init__(self, subject: Subject, host: Host, words: Catalog, now_ms: int) -> None:
+    def __init__(self, subject: Subject, host: Host, target: Target, words: Catalog, now_ms: int) -> None:
         self._subject, self._host, self._words, self._now_ms = subject, host, words, now_ms
         self._pages = Pages(words, zone_named(subject.state.profiles.of(subject.account.id).time_zone))
-        self._outbox = _Outbox()
-        self._zip = zipfile.ZipFile(self._outbox, "w")
+        self._target = target
         self._paths: dict[bytes, str] = {}
         """The files so far, by their digests."""
         self.counts: dict[str, int] = {}
@@ -107,13 +60,13 @@ class Archive:
         return len(self._paths)
 
     async def write(self) -> None:
-        """Write the whole archive to the host. Raises the log's read errors, and those of the host."""
+        """Write the whole archive. Raises the log's read errors, and those of the host."""
         facts, made_at = account.facts(self._subject), rfc3339(self._now_ms).decode()
         lists = [await self._add_list(name, *each) for name, each in _lists(self._words).items()]
         index = {"Account": facts, "MadeAt": made_at, "Counts": self.counts, "MissingFiles": self.missing}
-        await self._add("json/index.json", orjson.dumps(index, option=orjson.OPT_INDENT_2))
-        await self._add(INDEX, self._pages.index(facts, made_at, lists, len(self.missing)).encode())
-        await self._pack(self._zip.close)
+        await self._target.add("json/index.json", orjson.dumps(index, option=orjson.OPT_INDENT_2))
+        await self._target.add(INDEX, self._pages.index(facts, made_at, lists, len(self.missing)).encode())
+        await self._target.close()
 
     async def _add_list(self, name: str, title: str, rows_of: Callable[[Subject], Rows]) -> Listed:
         count, pages, lines, page = 0, list[str](), bytearray(), bytearray()
@@ -121,8 +74,8 @@ class Archive:
         async def end_part() -> None:
             part = f"{name}-{len(pages) + 1}"
             pages.append(f"pages/{part}.html")
-            await self._add(f"json/{part}.jsonl", lines)
-            await self._add(pages[-1], self._pages.list_start(title).encode() + page + END.encode())
+            await self._target.add(f"json/{part}.jsonl", lines)
+            await self._target.add(pages[-1], self._pages.list_start(title).encode() + page + END.encode())
             lines.clear()
             page.clear()
 
@@ -153,36 +106,7 @@ class Archive:
                 file["Missing"] = True
                 self.missing.append(file["Name"])
                 return
-            path = self._paths[digest] = f"files/{len(self._paths) + 1}-{_safe_name(file['Name'], first)}"
-            # Most files are compressed already. Level 0 only frames them, which unzipping from a pipe needs.
-            with self._open(path, file["Size"], level=0) as entry:
-                await self._pack(entry.write, first)
-                async for piece in pieces:
-                    await self._pack(entry.write, piece)
+            name = portable_name(file["Name"], picture_type(first))
+            path = self._paths[digest] = f"files/{len(self._paths) + 1}-{name}"
+            await self._target.add_file(path, file["Size"], first, pieces)
         file["Path"] = self._paths[digest]
-
-    async def _add(self, path: str, data: bytes | bytearray) -> None:
-        with self._open(path, len(data), level=1) as entry:
-            await self._pack(entry.write, data)
-
-    def _open(self, path: str, size_bytes: int, *, level: int) -> IO[bytes]:
-        info = zipfile.ZipInfo(path, max(time.gmtime(self._now_ms / 1000)[:6], (1980, 1, 1, 0, 0, 0)))
-        # The size decides whether the entry needs ZIP64.
-        info.compress_type, info.file_size = zipfile.ZIP_DEFLATED, size_bytes
-        info.compress_level = level
-        return self._zip.open(info, "w")
-
-    async def _pack(self, step: Callable[..., object], *arguments: object) -> None:
-        """Run a step of `zipfile` in a thread, and hand what it wrote to the host."""
-        await asyncio.to_thread(step, *arguments)
-        await self._host.write(self._outbox.take())
-
-
-def _safe_name(name: str, head: bytes) -> str:
-    """Return a name that any file system takes. A picture without an ending, such as an avatar, gets its type's."""
-    if "." not in name and (kind := picture_type(head)):
-        name += f".{kind.removeprefix('image/')}"
-    encoded = _UNSAFE.sub("_", name).encode()
-    if len(encoded) > _NAME_MAX_BYTES:
-        encoded = encoded[: _NAME_MAX_BYTES - 21] + b"~" + encoded[-20:]
-    return encoded.decode(errors="ignore")

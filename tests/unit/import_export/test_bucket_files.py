@@ -19,7 +19,9 @@ from tests.support.storage.data_dir import flip
 __all__ = ["store"]
 pytestmark = pytest.mark.slow
 
-BOTH_KINDS = pytest.mark.parametrize("what", ["out/team.jsonl", "out/ann.zip --own-data ann"])
+ALL_KINDS = pytest.mark.parametrize(
+    "what", ["out/team.jsonl", "out/ann.zip --own-data ann", "out/ann.zip --person ann"]
+)
 
 
 @pytest.fixture(autouse=True)
@@ -42,11 +44,11 @@ def run(line, *flags, code=0):
 def exported():
     if Path("out/ann.zip").exists():
         with zipfile.ZipFile("out/ann.zip") as archive:
-            return {archive.read(name) for name in archive.namelist() if name.startswith("files/")}
+            return {archive.read(name) for name in archive.namelist() if name.startswith("files/")} - {NEW}
     return {path.read_bytes() for path in Path("out/team.files").iterdir()} - {NEW}
 
 
-@BOTH_KINDS
+@ALL_KINDS
 def test_evicted_and_damaged_files_come_from_the_bucket(team, store, what):
     flip(team.files.path(digest_of(CACHED)), 0)
     run(what, *store.flags)
@@ -63,7 +65,7 @@ def test_import_of_the_export_has_all_files_and_no_bucket(store):
     assert not state.files.objects
 
 
-@BOTH_KINDS
+@ALL_KINDS
 def test_without_the_flags_it_refuses_and_does_not_call_the_recorded_bucket(store, what):
     assert f"--files-bucket {store.url} --files-bucket-keys FILE" in run(what, code=3)
     assert (os.listdir("out"), store.requests) == ([], {})
@@ -77,7 +79,7 @@ def test_export_that_needs_no_such_file_needs_no_flags(team):
     assert exported() == {CACHED}
 
 
-@BOTH_KINDS
+@ALL_KINDS
 @pytest.mark.parametrize(("fault", "told"), [("down", "Start the store"), ("refusing", "keys that may list")])
 def test_failing_bucket_ends_the_export_with_a_remedy(store, what, fault, told):
     store.fault = fault
@@ -90,7 +92,7 @@ def test_other_prefix_is_refused(store):
     assert f"does not hold this team's files: correct --files-bucket. The team last used {store.url}." in output
 
 
-@BOTH_KINDS
+@ALL_KINDS
 def test_lost_object_is_listed_and_the_rest_is_exported(store, what):
     store.direct.delete(store.name_of(EVICTED))
     assert "missing or damaged on this node and in the bucket: a.txt" in run(what, *store.flags, code=4)

@@ -52,6 +52,16 @@ class Opening(_Literal):
 class Heading(str):
     """The Markdown of a heading."""
 
+    level = 1
+
+
+class Cell(str):
+    """The Markdown of a table's cell. The first row is the head."""
+
+    row = column = 0
+    align = "start"
+    """`start`, `center` or `end`."""
+
 
 NEW_LINE, NEXT_CELL, CLOSING, RULE = _Literal("\n"), _Literal(", "), _Literal(), _Literal()
 """Separators between the parts of a message. Two have the same text, so compare them with `is`."""
@@ -138,13 +148,16 @@ def _cells_of(line: str) -> list[str]:
     return [cell.strip().replace("\\|", "|") for cell in _BAR.split(_OUTER_BAR.sub("", line.strip()))]
 
 
-def _cells(rows: list[list[str]]) -> Iterator[str]:
+def _cells(rows: list[list[str]], dashes: list[str]) -> Iterator[str]:
     """Yield a table's cells, with commas and line breaks between them. Short rows are padded with empty cells."""
     width = max(map(len, rows))
-    for first, *others in rows:
-        yield from (NEW_LINE, first)
-        for cell in (*others, *[""] * (width - 1 - len(others))):
-            yield from (NEXT_CELL, cell)
+    for number, row in enumerate(rows):
+        for column in range(width):
+            cell = Cell(row[column] if column < len(row) else "")
+            cell.row, cell.column = number, column
+            if column < len(dashes) and dashes[column].endswith(":"):
+                cell.align = "center" if dashes[column].startswith(":") else "end"
+            yield from (NEXT_CELL if column else NEW_LINE, cell)
 
 
 def _closes(line: str, fence: str) -> bool:
@@ -214,7 +227,9 @@ class _Blocks:
     def _line_block(self, start: int) -> _Read | None:
         """A heading or a rule."""
         if heading := HEADING.fullmatch(self._lines[start].rstrip()):
-            return start + 1, [], [Heading(re.sub(" #+$", "", heading[1]).rstrip())]
+            found = Heading(re.sub(" #+$", "", heading[1]).rstrip())
+            found.level = heading[0].count("#", 0, heading.start(1))
+            return start + 1, [], [found]
         return (start + 1, [], [RULE]) if len(self._lines) > 1 and _RULE.fullmatch(self._lines[start]) else None
 
     def _quote(self, start: int) -> _Read | None:
@@ -271,4 +286,4 @@ class _Blocks:
         length_in_javascript = len("".join(lines[start:end]).encode("utf-16-le", "surrogatepass")) // 2
         if max(map(len, rows)) * len(rows) > length_in_javascript:
             return end, lines[start:end], None
-        return end, [], _cells(rows)
+        return end, [], _cells(rows, dashes)

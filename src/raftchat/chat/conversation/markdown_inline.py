@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -75,6 +75,56 @@ class _Run(NamedTuple):
     """It is inside a word that has no further run."""
 
 
+class Edge(NamedTuple):
+    """The beginning or end of a span, such as bold words."""
+
+    mark: str
+    closes: bool
+
+
+class Verbatim(NamedTuple):
+    """Code, a link or an escaped `@`."""
+
+    token: re.Match[str]
+    typed: str
+
+    @property
+    def code(self) -> str:
+        """Without its backticks. Empty if this is no code."""
+        code = self.token["code"] or ""
+        return code[1:-1] if code[:1] == code[-1:] == " " and code.strip() else code
+
+    @property
+    def url(self) -> str:
+        """Where a link leads."""
+        return (self.token["href"] or self.token["bracketed"] or self.typed).strip("<>")
+
+
+def spans_of(text: str) -> Iterator[str | Edge | Verbatim]:
+    """Yield a paragraph's runs of ordinary text, and what stands between them. Spans nest. Takes linear time."""
+    set_aside: list[str | Verbatim] = []
+
+    def placeholder(found: str | Verbatim) -> str:
+        set_aside.append(found)
+        return f"{_BREAK}{len(set_aside) - 1}{_BREAK}"
+
+    pieces = rewritten(text.replace(_BREAK, " "), placeholder, lambda token, typed: placeholder(Verbatim(token, typed)))
+    opened = set[str]()
+    for at, piece in enumerate(pieces.split(_BREAK)):
+        if at % 2 == 0:
+            yield piece
+        elif isinstance(found := set_aside[int(piece)], Verbatim):
+            yield found
+        else:  # Both ends of a span have the same placeholder.
+            yield Edge(found, piece in opened)
+            opened.add(piece)
+
+
+def host_of(url: str) -> str:
+    """Return a link's host, as browsers find it."""
+    return str(re.findall(r"https?:[/\\]*(?:[^/\\?#]*@)?([^/\\?#]*)", url)[0])
+
+
 def pieces_of(text: str) -> list[str]:
     """The runs of ordinary text, without marks and escapes. Takes linear time."""
     return rewritten(text, lambda mark: _BREAK, lambda token, typed: _BREAK).split(_BREAK)
@@ -97,8 +147,8 @@ def without_marks(text: str, *, in_link: bool = False) -> str:
     """The characters that the web client shows. Struck words keep their `~~`."""
 
     def shown(token: re.Match[str], typed: str) -> str:
-        if code := token["code"]:
-            return code[1:-1] if code[0] == code[-1] == " " and code.strip() else code
+        if token["code"]:
+            return Verbatim(token, typed).code
         if token["href"] and not in_link:
             return without_marks(label_of(token), in_link=True)
         return token["silent"] or (not in_link and token["bracketed"]) or typed

@@ -12,7 +12,7 @@ from html import escape
 from typing import NamedTuple
 
 from raftchat.chat.conversation import markdown
-from raftchat.chat.conversation.markdown_inline import AFTER_URL, label_of, rewritten
+from raftchat.chat.conversation.markdown_inline import AFTER_URL, Edge, Verbatim, host_of, label_of, spans_of
 from raftchat.server.core.mail.document import BLUE, CONTROLS, GREY, Excerpt, unlinked
 
 CHARACTERS_MAX = 1000
@@ -23,8 +23,6 @@ _URL_MAX = 2000
 _READ_MAX = 4000
 """Characters whose blocks are found. Twenty of the longest messages would stall the worker."""
 _TAGS = {"**": "b", "__": "b", "*": "i", "_": "i", "~~": "s"}
-_HOST = r"https?:[/\\]*(?:[^/\\?#]*@)?([^/\\?#]*)"
-"""Finds a URL's host as browsers do."""
 _CODE_STYLE = "font:14px/1.4 monospace;background:#f3f4f6;border-radius:4px"
 
 
@@ -146,35 +144,26 @@ def _literal(text: str) -> Excerpt:
 
 def _inline(source: str, *, in_link: bool = False) -> Excerpt:
     """Render a paragraph. In the text, struck words keep their `~~`, and code its backticks."""
-    set_aside = list[str | Excerpt]()
-
-    def placeholder(mark_or_done: str | Excerpt) -> str:
-        set_aside.append(mark_or_done)
-        return f"\0{len(set_aside) - 1}\0"
-
-    pieces = rewritten(source, placeholder, lambda token, typed: placeholder(_verbatim(token, typed, in_link=in_link)))
-    done, opened = list[Excerpt](), set[str]()
-    for at, piece in enumerate(pieces.split("\0")):
-        if at % 2 == 0:
-            done.append(_literal(piece))
-        elif isinstance(found := set_aside[int(piece)], Excerpt):
-            done.append(found)
-        else:  # Both ends of a span have the same placeholder.
-            done.append(Excerpt(found * (found == "~~"), f"<{'/' * (piece in opened)}{_TAGS[found]}>"))
-            opened.add(piece)
+    done = list[Excerpt]()
+    for span in spans_of(source):
+        if isinstance(span, Edge):
+            done.append(Excerpt(span.mark * (span.mark == "~~"), f"<{'/' * span.closes}{_TAGS[span.mark]}>"))
+        else:
+            done.append(_literal(span) if isinstance(span, str) else _verbatim(span, in_link=in_link))
     return Excerpt(*map("".join, zip(*done, strict=True)))
 
 
-def _verbatim(token: re.Match[str], typed: str, *, in_link: bool) -> Excerpt:
+def _verbatim(span: Verbatim, *, in_link: bool) -> Excerpt:
     """Render code, a link or an escaped `@`."""
-    if code := token["code"]:
-        text, html = _literal(code[1:-1] if code[0] == code[-1] == " " and code.strip() else code)
+    token, typed = span
+    if span.code:
+        text, html = _literal(span.code)
         return Excerpt(f"`{text}`", f'<code dir="ltr" style="{_CODE_STYLE}">{html}</code>')
     if token["silent"] or in_link:
         return _literal(token["silent"] or typed)
-    url = _literal((token["href"] or token["bracketed"] or typed).strip("<>"))
+    url = _literal(span.url)
     anchor = f'<a href="{url.html}" style="color:{BLUE}"'
     if not token["href"] or (label := _inline(label_of(token), in_link=True)).text == url.text:
         return Excerpt(f"<{url.text}>" if token["bracketed"] else url.text, f'{anchor} dir="ltr">{url.html}</a>')
-    host = f'<span dir="ltr" style="color:{GREY};font-size:13px">({escape(re.findall(_HOST, url.text)[0])})</span>'
+    host = f'<span dir="ltr" style="color:{GREY};font-size:13px">({escape(host_of(url.text))})</span>'
     return Excerpt(f"{label.text} <{url.text}>", f'{anchor} dir="auto">{label.html}</a> {host}')

@@ -519,6 +519,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/messages/{id}/urgent", "get"): [("/rooms/a/messages/1/urgent", b"", 401)],
         ("/rooms/{room}/hooks/{id}/urgent", "put"): [("/rooms/a/hooks/1/urgent", b"{", 400)],
         ("/users/{user}/availability", "get"): [("/users/eve/availability", b"", 401)],
+        ("/rooms/{room}/transcript", "get"): [("/rooms/a/transcript", b"", 401)],
         ("/rooms/{room}/note", "get"): [("/rooms/a/note", b"", 200)],
         ("/rooms/{room}/note", "put"): [("/rooms/a/note", b"{", 401)],
         ("/rooms/{room}/calls", "post"): [("/rooms/a/calls", b"", 401)],
