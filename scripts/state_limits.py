@@ -123,6 +123,7 @@ SIZES = {
     "rooms.sections.NAME_MAX_CHARACTERS": "characters of a section's name",
     "settings.texts.KEYWORD_MAX_CHARACTERS": "characters of a keyword",
     "conversation.mentions.MENTIONS_MAX_BYTES": "bytes of the names that one message mentions through groups",
+    "rooms.aliases.ALIASES_MAX": "present and former titles of one room",
     "rooms.notes.NOTE_MAX_BYTES": "bytes of a room's note",
     "rooms.topics.TOPIC_MAX_BYTES": "bytes of a topic",
     "accounts.profile_texts.DISPLAY_NAME_MAX": "characters of a display name",

@@ -132,6 +132,7 @@ export type Answers = {
     "raft/{}": null;
     "retention": DryRun | null;
     "rooms/{}": DryRun | null;
+    "rooms/{}/aliases/{}": null;
     "rooms/{}/hooks/{}": null;
     "rooms/{}/members/{}": null;
     "rooms/{}/messages/{}": null;
@@ -324,6 +325,7 @@ export type Answers = {
     "rooms/{}/hints": null;
     "rooms/{}/hooks": Hook;
     "rooms/{}/hooks/{}/retry": null;
+    "rooms/{}/merge": Merged;
     "rooms/{}/messages/{}/clicks": null;
     "rooms/{}/messages/{}/missing/remind": Reminded;
     "rooms/{}/messages/{}/move": MovedMessage;
@@ -1483,6 +1485,17 @@ export type MemberUpgrade = {
   Reason: string;
 };
 
+export type Merged = {
+  RoomName: string;
+  People: number;
+  NewReaders: number;
+  PeopleLeft: number;
+  Hooks: number;
+  HooksLeft: number;
+  TokensLeft: number;
+  ScheduledLeft: number;
+};
+
 export type Message = {
   ID: number;
   PostedAt: string;
@@ -1619,6 +1632,7 @@ export type MyRoom = {
   Archived?: boolean;
   Announcements?: boolean;
   TaskPerThread?: boolean;
+  Aliases?: string[];
   External?: boolean;
   Retention?: RoomLimits;
   Notes?: boolean;
@@ -2063,6 +2077,7 @@ export type Room = {
   Archived?: boolean;
   Announcements?: boolean;
   TaskPerThread?: boolean;
+  Aliases?: string[];
   External?: boolean;
   Retention?: RoomLimits;
   Notes?: boolean;
@@ -2150,6 +2165,7 @@ export type RoomSettingsChange = {
 export type RoomSettingsFrame = {
   RoomName: string;
   Settings: RoomSettings;
+  Aliases: string[];
 };
 
 export type SavedChange = {

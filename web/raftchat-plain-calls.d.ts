@@ -32,6 +32,7 @@ export class PlainCalls {
    * administrators add an external person, who can then read the room's whole history.
    */
   addPerson(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The account's name, in any case. */
     user: string;
@@ -66,6 +67,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   addToAnswer(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -377,6 +379,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   click(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -413,6 +416,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   closePoll(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -436,6 +440,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   commands(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["GET"]["rooms/{}/commands"]>;
 
@@ -602,6 +607,7 @@ export class PlainCalls {
    * All hooks together send at most 100 requests a second.
    */
   createHook(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** At most 255 bytes of UTF-8, without control or invisible characters. */
     label?: string;
@@ -707,6 +713,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   delete(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -740,6 +747,7 @@ export class PlainCalls {
    * For its creator, the room's owners and administrators.
    */
   deleteHook(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     id: number;
   }): Promise<api.Answers["DELETE"]["rooms/{}/hooks/{}"]>;
@@ -765,6 +773,7 @@ export class PlainCalls {
    * makes it public.
    */
   deleteRoom(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** `true`: change nothing, and show what would be removed now. Owners see only what their room's policy removes. */
     dryRun?: boolean;
@@ -1070,6 +1079,26 @@ export class PlainCalls {
   formerDomains(): Promise<api.Answers["GET"]["team/former-domains"]>;
 
   /**
+   * Free a former title of a room. `DELETE /rooms/{room}/aliases/{title}`
+   *
+   * For the room's owners, and administrators who can read it. Links and programs that use this title no longer
+   * reach the room, and any room can take it. 204 also if it is none of the room's `Aliases`.
+   */
+  freeTitle(room: string, title: string): Promise<api.Answers["DELETE"]["rooms/{}/aliases/{}"]>;
+  /**
+   * Free a former title of a room. `DELETE /rooms/{room}/aliases/{title}`
+   *
+   * For the room's owners, and administrators who can read it. Links and programs that use this title no longer
+   * reach the room, and any room can take it. 204 also if it is none of the room's `Aliases`.
+   */
+  freeTitle(options: {
+    /** Its name, or one of its `Aliases`. */
+    room: string;
+    /** In any letter case. Write `-` for a `/`. */
+    title: string;
+  }): Promise<api.Answers["DELETE"]["rooms/{}/aliases/{}"]>;
+
+  /**
    * Show a status, or suggest prompts. `POST /rooms/{room}/hints`
    *
    * For bots. It reaches the sockets with `answers=true` that are open. It counts for `--post-rate`.
@@ -1095,6 +1124,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   giveHint(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** A message of the thread. 0: the room itself. */
     thread?: number;
@@ -1197,6 +1227,7 @@ export class PlainCalls {
    * For accounts that see the room, and for administrators who would if it were not in the trash.
    */
   listHooks(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["GET"]["rooms/{}/hooks"]>;
 
@@ -1249,6 +1280,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   markDone(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The ID of the last message that is done. A lower one undoes the mark. */
     doneId: number;
@@ -1269,6 +1301,7 @@ export class PlainCalls {
    * An account that is not in the room: 404 `not_a_member`.
    */
   member(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The account's name, in any case. */
     user: string;
@@ -1295,8 +1328,42 @@ export class PlainCalls {
    * while the room is in the trash.
    */
   members(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["GET"]["rooms/{}/members"]>;
+
+  /**
+   * Merge a room into another. `POST /rooms/{room}/merge`
+   *
+   * For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots join
+   * the other room, with their stars and sections. Its hooks move, and so does its place among the default rooms.
+   * It keeps its messages, name and titles, and is archived with a line that leads on. If more people would read
+   * something private, it needs `ShowToMore` (409 `merge_shows_more`). After an interruption, repeat the request.
+   */
+  mergeRoom(room: string, into: string, options?: {
+    /** `true`: change nothing. */
+    dryRun?: boolean;
+    /** Merge although there are `NewReaders`. */
+    showToMore?: boolean;
+  }): Promise<api.Answers["POST"]["rooms/{}/merge"]>;
+  /**
+   * Merge a room into another. `POST /rooms/{room}/merge`
+   *
+   * For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots join
+   * the other room, with their stars and sections. Its hooks move, and so does its place among the default rooms.
+   * It keeps its messages, name and titles, and is archived with a line that leads on. If more people would read
+   * something private, it needs `ShowToMore` (409 `merge_shows_more`). After an interruption, repeat the request.
+   */
+  mergeRoom(options: {
+    /** Its name, or one of its `Aliases`. */
+    room: string;
+    /** The room that remains. */
+    into: string;
+    /** `true`: change nothing. */
+    dryRun?: boolean;
+    /** Merge although there are `NewReaders`. */
+    showToMore?: boolean;
+  }): Promise<api.Answers["POST"]["rooms/{}/merge"]>;
 
   /**
    * One message. `GET /rooms/{room}/messages/{id}`
@@ -1310,6 +1377,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   message(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -1333,6 +1401,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   missing(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -1367,6 +1436,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   move(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -1404,6 +1474,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   moved(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -1431,6 +1502,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   note(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["GET"]["rooms/{}/note"]>;
 
@@ -1540,6 +1612,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   postEphemeral(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The account that sees it. It must be able to read the room. */
     user: string;
@@ -1599,6 +1672,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   remindMissing(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -1672,6 +1746,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   removeLinkPreview(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -1708,6 +1783,7 @@ export class PlainCalls {
    * while the room is in the trash.
    */
   removeMember(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The account's name, in any case. */
     user: string;
@@ -1770,6 +1846,7 @@ export class PlainCalls {
    * people leave by themselves (409 `not_external`).
    */
   removePerson(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The account's name, in any case. */
     user: string;
@@ -1791,6 +1868,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   removeTask(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -1926,6 +2004,7 @@ export class PlainCalls {
    * outside the trash.
    */
   restoreRoom(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["POST"]["rooms/{}/restore"]>;
 
@@ -1941,6 +2020,7 @@ export class PlainCalls {
    * For its creator, the room's owners and administrators.
    */
   retryHook(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     id: number;
   }): Promise<api.Answers["POST"]["rooms/{}/hooks/{}/retry"]>;
@@ -1997,6 +2077,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   roomCall(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["GET"]["rooms/{}/call"]>;
 
@@ -2019,6 +2100,7 @@ export class PlainCalls {
    * Somebody whom a mention brought to the room counts after reading it.
    */
   roomPeople(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** How many at most. More than 10000 means 10000. */
     limit?: number;
@@ -2044,6 +2126,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   roomReminders(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["GET"]["rooms/{}/reminders"]>;
 
@@ -2051,6 +2134,7 @@ export class PlainCalls {
   roomSettings(room: string): Promise<api.Answers["GET"]["rooms/{}/settings"]>;
   /** A room's settings, such as its title. `GET /rooms/{room}/settings` */
   roomSettings(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["GET"]["rooms/{}/settings"]>;
 
@@ -2077,6 +2161,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   runCommand(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The command's name with its slash, such as `/deploy`. */
     command: string;
@@ -2113,6 +2198,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   save(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -2136,6 +2222,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   savedIn(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["GET"]["me/saved/{}"]>;
 
@@ -2352,6 +2439,7 @@ export class PlainCalls {
    * For its creator, the room's owners and administrators.
    */
   setHookUrgency(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     id: number;
     /**
@@ -2474,6 +2562,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   setNote(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The new Markdown, at most 16,384 bytes of UTF-8. Empty: no note. */
     text: string;
@@ -2625,6 +2714,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   setTask(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -2671,6 +2761,7 @@ export class PlainCalls {
    * For every account that may post there. The topic ends with its room, or when a private room becomes public.
    */
   setTopic(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** One line of at most 1,000 bytes of UTF-8. Empty: none. */
     text: string;
@@ -2764,6 +2855,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   startAnswer(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** Markdown. It may be empty. All pieces together have the limits of a message. */
     text?: string;
@@ -2795,6 +2887,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   startCall(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The idempotency key. By default it is random. */
     key?: string;
@@ -2826,6 +2919,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   stopRoomReminder(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     id: number;
   }): Promise<api.Answers["DELETE"]["rooms/{}/reminders/{}"]>;
@@ -2936,6 +3030,7 @@ export class PlainCalls {
    * /rooms/{room}`, which also removes it from the trash at once. Not for direct rooms.
    */
   trashRoom(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
   }): Promise<api.Answers["POST"]["rooms/{}/trash"]>;
 
@@ -2975,6 +3070,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   unpin(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -2996,6 +3092,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   unsave(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;
@@ -3019,6 +3116,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   urgentAddressees(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** The message's ID. */
     id: number;

@@ -46,6 +46,7 @@ from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
 from tests.support.chat.owner_commands import about_owners
 from tests.support.chat.task_commands import about_tasks
+from tests.support.chat.title_commands import about_merging, about_titles
 from tests.support.reference_log.log import pack
 
 from .client import Client
@@ -138,7 +139,9 @@ class RoomClient(Client):
             batch += self._about_a_nudge(), self._about_a_file()
         if sessions and all(node.maintenance.state.level >= 7 for node in simulation.up()):
             state, session = random.choice(simulation.up()).maintenance.state, random.choice(sessions)
-            change = random.choice(about_notes(random, state, self._room().encode(), session[0]))
+            key = self._room().encode()
+            changes = about_notes(random, state, key, session[0]) + about_titles(random, state, key)
+            change = random.choice(changes + about_merging(random, state, key, session[0]))
             batch.append(Post(len(self.tries) + 1, record=pack(*bind_to_session(change, *session))))
             self.tries.append(batch[-1])
             change = random.choice(about_owners(random, state, self._room().encode(), session[0]))

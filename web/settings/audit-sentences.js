@@ -97,6 +97,8 @@ const WORDINGS = {
     tx("{actor} added an external person to a room: {roomAndUser}.", { actor, roomAndUser: of }),
   ),
   "set title": ({ actor, of }) => tx("{actor} asked to change the title of the room {room}.", { actor, room: of }),
+  "free title": ({ actor, of }) => tx("{actor} asked to free a former title of the room {room}.", { actor, room: of }),
+  "merge room": ({ actor, of }) => tx("{actor} merged the room {room} into another.", { actor, room: of }),
   "archive room": ({ actor, of }) => tx("{actor} asked to archive the room {room}.", { actor, room: of }),
   "unarchive room": ({ actor, of }) => tx("{actor} asked to unarchive the room {room}.", { actor, room: of }),
   "move room to trash": ({ actor, of }) => tx("{actor} asked to delete the room {room}.", { actor, room: of }),

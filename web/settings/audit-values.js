@@ -58,6 +58,7 @@ const LABELS = {
   Required: tc("label in the audit log", "Required for"),
   Role: t("Role"),
   RoomName: t("Room"),
+  Into: t("Merge into"),
   Rooms: t("Rooms"),
   Sessions: t("Logins and tokens"),
   Shortcuts: tc("label in the audit log", "Shortcuts"),

@@ -45,6 +45,7 @@ const CAUSES = {
   ambiguous_name: ({ name }) => t("Too many people are called {name}. Enter the whole name, in quotation marks.", { name }),
   unknown_filter: ({ filter, known }) => t("There is no filter {filter}. Use one of {known}, or put the text in quotation marks.", { filter, known }),
   unknown_emoji: ({ name }) => t("There is no emoji {name}.", { name }),
+  unknown_room: ({ name }) => t("No room is called {name}.", { name }),
   unknown_assignee: ({ name }) => t("Nobody is called {name}.", { name }),
   no_word: () => t("Enter a word to search for."),
 

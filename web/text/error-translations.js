@@ -82,6 +82,13 @@ const COMPLETE = {
 
   room_direct: t("Nobody can join or leave a direct conversation, and it stays private."),
   not_a_member: t("This person is not in the room."),
+  name_is_title: t("This is a present or former title of a room. Choose another name."),
+  title_taken: t("Another room has this name or title, or had it. Its owners can free a former title in that room’s settings."),
+  title_in_use: t("This is the room’s present title. Give the room another one first."),
+  too_many_titles: t("This room has too many former titles. Free one in its settings first."),
+  merge_into_itself: t("A room cannot be merged into itself."),
+  merge_from_outside: t("Only a member can merge a private room into another. Add yourself to it first."),
+  merge_shows_more: t("More people would now read something private. Check the numbers, and confirm again."),
   room_lookalike: t("Another room has nearly this name or title. Check the spelling, or create the new room first."),
   ...shared(["room_slash", "user_slash"],
     t("A name cannot contain a slash.")),

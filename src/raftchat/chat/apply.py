@@ -184,7 +184,7 @@ def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequen
             _apply_copy(state, source, post, version)
             continue
         refusal = principals.refusal(state, post)
-        if refusal or is_missing_in_closed_team(state, post.key):
+        if refusal or is_missing_in_closed_team(state, post.key) or state.aliases.room_behind(state, post.key):
             _advance_rightful(state, source, index - 1)
             if refusal := refusal or principals.missing_room(state, post):
                 _refuse_post(state, source, post, refusal)
@@ -207,6 +207,8 @@ def _apply_copy(state: ChatState, source: Source, post: Entry, version: int) -> 
 
 def _is_doubtful(state: ChatState, run: Run) -> bool:
     if run.kind == KIND_POST and run.principals and is_missing_in_closed_team(state, run.key):
+        return True
+    if run.kind == KIND_POST and state.aliases.room_behind(state, run.key):
         return True
     return not are_rightful(state, run.principals, run.key, run.last_time_ms)
 

@@ -137,8 +137,11 @@ _Verdict = str | tuple[float, bool]
 def missing_room(state: ChatState, post: Entry) -> str | None:
     """Return `room_not_found` if a session's post would begin a room in a closed team, as after that room's removal.
 
-    Unlike `refusal`, this depends on the posts before it, which must have been applied.
+    So it is for any post whose name has just become another room's title. Unlike `refusal`, this depends on the posts
+    before it, which must have been applied.
     """
+    if state.aliases.room_behind(state, post.key):
+        return "room_not_found"
     is_missing = session_of(state, post) is not None and is_missing_in_closed_team(state, post.key)
     return "room_not_found" if is_missing and not is_awaited(state, post.key) else None
 

@@ -84,10 +84,12 @@ from raftchat.chat.principals import ValidPrincipals
 from raftchat.chat.retention.policies import Policies
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.rooms.aliases import Aliases
 from raftchat.chat.rooms.direct import Directs
 from raftchat.chat.rooms.expired_rooms import ExpiredRooms
 from raftchat.chat.rooms.gaps import Gaps
 from raftchat.chat.rooms.lines import Lines
+from raftchat.chat.rooms.merging import Merging
 from raftchat.chat.rooms.my_rooms import MyRooms
 from raftchat.chat.rooms.notes import Notes
 from raftchat.chat.rooms.owners import Owners
@@ -198,6 +200,8 @@ class ChatState:
     built_in_calls: BuiltInCalls
     bucket: Bucket
     expired_rooms: ExpiredRooms
+    aliases: Aliases
+    merging: Merging
     suspensions: Suspensions
     lapses: Lapses
     openness: Openness

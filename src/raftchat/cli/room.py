@@ -26,6 +26,15 @@ Examples:
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
+_MERGE_COUNTS = {
+    "People": "people who join",
+    "NewReaders": "new readers of something private",
+    "Hooks": "hooks that move",
+    "PeopleLeft": "external people left behind",
+    "HooksLeft": "hooks that stop",
+    "TokensLeft": "tokens only for the archived room",
+    "ScheduledLeft": "scheduled messages that fail",
+}
 
 
 @click.group(
@@ -59,7 +68,7 @@ def _member_path(name: str, user: str, kind: str = "members") -> str:
 )
 @api.url_option
 @click.argument("name")
-@click.option("--title", help="Shown instead of NAME, which stays the address. Empty: none.")
+@click.option("--title", help="Shown instead of NAME. Both work as addresses, and so do former titles. Empty: none.")
 @click.option("--archived/--not-archived", default=None, help="An archived room is read, but not written in.")
 @click.option("--announcements/--no-announcements", default=None, help="Only owners and administrators can post.")
 @click.option("--task-per-thread/--no-task-per-thread", default=None, help="Each new thread is an open task.")
@@ -83,6 +92,36 @@ def set_settings(
     output.echo(f"announcements: {'yes' if now['Announcements'] else 'no'}")
     if now.get("TaskPerThread"):
         output.echo("tasks:         one for each thread")
+
+
+@room.command("free-title", epilog=example("raft-chat room free-title launch 'Launch 2026'"))
+@api.url_option
+@click.argument("name")
+@click.argument("title")
+def free_title(url: str, name: str, title: str) -> None:
+    """Free a former TITLE of the room NAME, so that another room can have it.
+
+    Links and programs that use the title no longer reach this room.
+    """
+    with api.exit_on_error(), lookalikes.hints(url, room=name):
+        api.send(url, f"{_path(name)}/aliases/{quote(title.replace('/', '-'), safe='')}", "DELETE")
+    output.echo(f"{title!r} no longer leads to {name!r}.")
+
+
+@room.command(epilog=example("raft-chat room merge design-old design --dry-run"))
+@api.url_option
+@click.argument("name")
+@click.argument("into")
+@click.option("--dry-run", is_flag=True, help="Only count, and change nothing.")
+@click.option("--show-to-more", is_flag=True, help="Merge although more people would read something private.")
+def merge(url: str, name: str, into: str, dry_run: bool, show_to_more: bool) -> None:
+    """Bring the people and hooks of the room NAME to the room INTO, and archive NAME with its messages."""
+    path = f"{_path(name)}/merge{'?dry_run=true' if dry_run else ''}"
+    with api.exit_on_error(), lookalikes.hints(url, room=name):
+        answer = api.send(url, path, "POST", {"Into": into, "ShowToMore": show_to_more})
+        counts = api.require_object(url, answer, *_MERGE_COUNTS)
+    for member, label in _MERGE_COUNTS.items():
+        output.echo(f"{label + ':':<36}{counts[member]}")
 
 
 @room.command(epilog=example("raft-chat room defaults general news", "raft-chat room defaults --all"))

@@ -79,7 +79,7 @@ def search(
 
 
 def _results(url: str, query: str, limit: int, match: str | None, order: str, notes: bool) -> Iterator[dict[str, Any]]:
-    given = {"q": query, "limit": limit, "order": order}
+    given = {"q": query, "limit": limit, "order": order, "check_names": "true"}
     given |= ({"match": match} if match else {}) | ({"notes": "true"} if notes else {})
     if not _has_own_zone(url):
         given |= {"utc_offset": time.localtime().tm_gmtoff // 60, "time_zone": _time_zone()}

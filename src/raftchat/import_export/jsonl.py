@@ -259,6 +259,7 @@ def _kind(line: Fields, default: str) -> str:
 
 def _with_settings(room: Room, line: Fields) -> Room:
     room.settings, room.is_notes = settings_in(line, RoomSettings), bool(line.get("Notes"))
+    room.aliases = [text(each) for each in line.get("Aliases") or ()]
     room.deleted_members = max(0, min(int(line.get("DeletedMembers") or 0), PEOPLE_MAX))
     return room
 

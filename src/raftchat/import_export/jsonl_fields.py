@@ -27,7 +27,7 @@ _MESSAGE = (
 )
 _ROOM = (
     "Room Kind Private Notes Note Topic Retention RetentionByOwner Creator ArchivedByCreator Owners Members"
-    " DeletedMembers " + " ".join(RoomSettings.fields())
+    " DeletedMembers Aliases " + " ".join(RoomSettings.fields())
 )
 _USED = {
     name.lower(): frozenset(fields.lower().split())

@@ -149,6 +149,8 @@ class Room:
     """A team's `ref`."""
     settings: dict[str, Any] = field(default_factory=dict)
     """Declared settings, by name. Their limits are not checked yet."""
+    aliases: list[str] = field(default_factory=list)
+    """The present and former titles that lead to it, oldest first."""
     is_notes: bool = False
     """A direct room of one person with themselves."""
     deleted_members: int = 0

@@ -43,6 +43,7 @@ from raftchat.chat.settings.setting import Json
 from raftchat.chat.settings.texts import fitted_title
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
+from raftchat.import_export.aliases import add_aliases
 from raftchat.import_export.attention import Attention
 from raftchat.import_export.deleted import Overlaps
 from raftchat.import_export.factors import Factors, add_factors, add_rule, checked_factors
@@ -609,6 +610,7 @@ class Roster:
         for key, exports in self._room_settings.items():
             if values := merged(RoomSettings, exports, self._lose, key.decode()):
                 log.append(ChangeSettings.of(values).command(key), "settings of a room", key.decode())
+        add_aliases(log, [*((key, room) for _, key, room in self.described), *self._reserved.added.items()], self._lose)
         for what, names in (("rooms", map(bytes.decode, self.keys.values())), ("authors", self._authors.values())):
             for pair in look_alikes(names):
                 self._lose(f"two {what} whose names look alike: both are kept", pair)

@@ -95,6 +95,8 @@ class Query:
     """The conditions on the chat state, which all must hold too (`filters.passes`)."""
     typed: list[str] = field(default_factory=list)
     """The plain words, in the order of typing."""
+    named: list[tuple[str, str]] = field(default_factory=list, compare=False)
+    """Each `from` or `in` that is not negated, with the name that was typed."""
     text: str = field(default="", compare=False)
     """All that was typed, with its repetitions."""
 
@@ -163,18 +165,20 @@ def parse(
     match: str = "exact",
     *,
     is_ranked: bool = False,
+    room_called: Callable[[bytes], bytes] = bytes,
 ) -> Query:
     """Turn typed text into a query. Raises BadQuery.
 
     Dates are days in `zone`. `people` are the only accounts that `me` sees. `match` is one of `MATCHES`.
     A query for a ranking may be a pasted question: it may have any number of plain words, and a stray quotation mark.
+    `room_called` gives the key of the room that a title leads to.
     """
     if len(text) > QUERY_MAX_CHARACTERS:
         raise BadQuery("A search has at most {max_characters:,} characters.", max_characters=QUERY_MAX_CHARACTERS)
     parts = _PART.findall(_without_open_quotation(text) if is_ranked else text)
     if sum(bool(not is_ranked or any(part[:4])) for part in parts) > PARTS_MAX:
         raise BadQuery("A search has at most {max} words, phrases and operators.", max=PARTS_MAX)
-    parser = _Parser(state, me, zone, people)
+    parser = _Parser(state, me, zone, people, room_called)
     across = spellings_across(["" if any(part[:4]) else part[4] for part in parts])
     exact = set(" ".join(_OTHER_QUOTATION.findall(text)).split())
     for minus, operator, quoted, star, bare in dict.fromkeys(_with_spaced_names(parts, parser.resolve, me)):
@@ -228,7 +232,15 @@ def _with_spaced_names(
 
 
 class _Parser:
-    def __init__(self, state: ChatState, me: Account | None, zone: tzinfo, people: Container[int] | None) -> None:
+    def __init__(
+        self,
+        state: ChatState,
+        me: Account | None,
+        zone: tzinfo,
+        people: Container[int] | None,
+        room_called: Callable[[bytes], bytes],
+    ) -> None:
+        self._room_called = room_called
         self._people = people
         self._state = state
         self._account = me
@@ -269,6 +281,7 @@ class _Parser:
                 self._query.clauses.append(Clause(tuple(patterns), True))
             else:
                 self._alternatives.setdefault(name, []).extend(patterns)
+                self._query.named.append((name, value))
         elif name == "mentions":
             self._mentions(value, negated)
         elif name == "has" and value.lower() in ("file", "link"):
@@ -337,6 +350,7 @@ class _Parser:
     def _rooms(self, value: str) -> list[bytes]:
         """Return the patterns of a room, typed with or without `#` or `~`. `@zoe` is also the direct room with Zoe."""
         keys = {value.encode(), value.removeprefix("#").encode(), value.removeprefix("~").encode()}
+        keys |= set(map(self._room_called, keys))
         if self._account and value.startswith("@"):
             named = self._state.accounts.resolve(value[1:])
             pairs = ((self._account.id, other.id) for other in ([named] if named else self._shown_as(value)))

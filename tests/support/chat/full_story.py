@@ -76,6 +76,7 @@ from tests.support.chat.random_renames import about_renames
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 from tests.support.chat.settings import random_change
 from tests.support.chat.task_commands import about_tasks
+from tests.support.chat.title_commands import about_merging, about_titles
 from tests.support.chat.urgent_commands import about_urgent, principal_of_urgent
 
 SHAPES = values._shapes()
@@ -175,6 +176,8 @@ class FullStory(Story):
         groups += [lambda: about_nudges(random, self.state, self.account, self.key)] * 2 * (level >= 7)
         groups += [lambda: about_notes(random, self.state, self.key, self.account)] * 2 * (level >= 7)
         groups += [lambda: about_owners(random, self.state, self.key, self.account)] * 2 * (level >= 7)
+        groups += [lambda: about_titles(random, self.state, self.key)] * 2 * (level >= 7)
+        groups += [lambda: about_merging(random, self.state, self.key, self.account)] * (level >= 7)
         groups += [lambda: about_file_texts(random, self.state, self.key)] * 2 * (level >= 7)
         groups += [self._renames] * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)

@@ -57,6 +57,7 @@ BODIES = {
     "post /rooms/{room}/polls": {"Options": ["yes", "no"]},
     "put /rooms/{room}": {"Private": True, "Keep": ["bob"]},
     "post /rooms/{room}/messages/{id}/move": {"Room": "hall"},
+    "post /rooms/{room}/merge": {"Into": "annex"},
     "put /rooms/{room}/note": {"Overwrite": True},
     "put /rooms/{room}/settings": {"Title": "Hall"},
     "put /team/default-rooms": {"Rooms": ["hall"]},

@@ -94,6 +94,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/team/certificates/replace"): {"Revoke": False},
     ("post", "/direct"): {"Users": ["zoe"]},
     ("put", "/rooms/{room}/settings"): {"Title": "grün", "Archived": False, "Announcements": False},
+    ("post", "/rooms/{room}/merge"): {"Into": "grün", "ShowToMore": True},
     ("put", "/rooms/{room}/note"): {"Text": "grün", "Base": ""},
     ("put", "/rooms/{room}/topic"): {"Topic": "grün"},
     ("post", "/me/notifications"): {"RoomName": "a", "ID": 1},

@@ -60,7 +60,7 @@ def test_profiles_settings_and_notes_come_from_slack_and_survive_our_own_export(
     out.path.write_text(out.path.read_text() + Path(lines(tmp_path / "news", news)).read_text())
     (tmp_path / "again").mkdir()
     again = Outcome(tmp_path / "again", ("jsonl", str(out.path)))
-    assert (again.accounts, again.rooms) == (out.accounts, out.rooms | {"news": news})
+    assert (again.accounts, again.rooms) == (out.accounts, out.rooms | {"news": news | {"Aliases": ["News"]}})
 
 
 def test_merged_exports_fill_a_profile_and_archive_no_room_that_one_of_them_uses(tmp_path):

@@ -101,7 +101,8 @@ class Purges(Part):
         if accounts.admins < admins:
             state.tell(AdminLost(entry))
         state.tell(AccountDisabled(given.account))
-        hooks = tuple((hook.id, hook.room) for hook in state.hooks.of_account(given.account) if not hook.url)
+        incoming = (hook for hook in state.hooks.of_account(given.account) if not hook.url)
+        hooks = tuple((hook.id, room) for hook in incoming for room in (hook.room, *hook.former_rooms))
         self.by_id[entry.index] = Purge(entry.index, given.account, accounts.by_id[given.account].name, hooks)
         return None
 

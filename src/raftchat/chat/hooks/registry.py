@@ -8,8 +8,10 @@ The limits below are not settings: nodes with different values would diverge.
 
 from __future__ import annotations
 
+from bisect import insort
 from collections.abc import Container, Iterable
 from dataclasses import dataclass, field, fields
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from msgspec import convert
@@ -88,6 +90,8 @@ class Hook:
     """Oldest first."""
     urgent_for: str = ""
     """The name of the group for which an incoming hook's critical alerts are urgent. It may be gone."""
+    former_rooms: list[str] = field(default_factory=list)
+    """The rooms that were merged into its room while it posted there. A purge of its creator looks there too."""
 
     def audited(self, state: ChatState) -> Values:
         """Return what tells this hook from others in the audit log, which must not keep its label."""
@@ -291,6 +295,18 @@ class Hooks(Part):
         for hook in self.of_account(deleted.account):
             self._drop(hook)
 
+    def move(self, hook: Hook, key: bytes, index: int) -> None:
+        """Let the hook serve another room from this entry on. An outgoing one sends nothing of that room's past."""
+        self._by_room[hook.key].remove(hook)
+        if not self._by_room[hook.key]:
+            del self._by_room[hook.key]
+        hook.room, hook.former_rooms = key.decode(), sorted({*hook.former_rooms, hook.room})
+        if hook.url:
+            hook.cursor = hook.started_at = index
+            hook.deliveries = []
+        # A snapshot has the hooks in the order of their IDs.
+        insort(self._by_room.setdefault(key, []), hook, key=attrgetter("id"))
+
     def _add(self, hook: Hook) -> None:
         self.by_id[hook.id] = hook
         self._by_room.setdefault(hook.key, []).append(hook)
@@ -305,7 +321,7 @@ class Hooks(Part):
             del self._by_room[hook.key]
 
     def to_json(self) -> dict[str, Any]:
-        names = [each.name for each in fields(Hook) if each.name not in ("deliveries", "urgent_for")]
+        names = [each.name for each in fields(Hook) if each.name not in ("deliveries", "urgent_for", "former_rooms")]
         rows = (
             ([getattr(hook, name) for name in names], [list(row) for row in hook.deliveries])
             for hook in self.by_id.values()
@@ -313,7 +329,9 @@ class Hooks(Part):
         legacy = {"LastLegacyID": self.last_legacy_id} if self.last_legacy_id else {}
         groups = [(hook.id, hook.urgent_for) for hook in self.by_id.values() if hook.urgent_for]
         urgent = {"UrgentFor": groups} if groups else {}
-        return {"Allowed": self.allowed, "Epoch": self.epoch, "Hooks": rows} | legacy | urgent
+        rooms = [(hook.id, hook.former_rooms) for hook in self.by_id.values() if hook.former_rooms]
+        moved = {"FormerRooms": rooms} if rooms else {}
+        return {"Allowed": self.allowed, "Epoch": self.epoch, "Hooks": rows} | legacy | urgent | moved
 
     def load(self, value: Any, state: ChatState) -> None:
         self.allowed, self.epoch = convert([value["Allowed"], value["Epoch"]], tuple[list[str], int | None])
@@ -326,3 +344,5 @@ class Hooks(Part):
             self._add(hook)
         for id, group in convert(value.get("UrgentFor", []), list[tuple[int, str]]):
             self.by_id[id].urgent_for = group
+        for id, rooms in convert(value.get("FormerRooms", []), list[tuple[int, list[str]]]):
+            self.by_id[id].former_rooms = rooms

@@ -97,6 +97,8 @@ SIGN_ON_LAPSES = Rule(7)
 """The state records when the provider last vouched for a person."""
 EXPIRED_ROOMS = Rule(7)
 """The names of rooms that retention removed are kept, and a post begins no other room in a closed team."""
+TITLES_ARE_ADDRESSES = Rule(7)
+"""A room's present and former titles lead to it, and no other room can have them as its name or title."""
 MAIL_THREADS = Rule(7)
 """Incoming hooks take mails, and the state knows which message each has become."""
 OWN_HOOKS_AUDITED = Rule(7)

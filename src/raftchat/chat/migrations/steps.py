@@ -16,6 +16,7 @@ from raftchat.chat.events import OF_EVERY_PART
 from raftchat.chat.hooks.commands import OFF
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, on
+from raftchat.chat.rooms.aliases import undisputed_titles
 from raftchat.chat.rooms.trash import UNDATED
 from raftchat.chat.team import openness
 from raftchat.chat.team.invite import is_confidential
@@ -127,6 +128,11 @@ def _recover_names_of_expired_rooms(state: ChatState, raised: LevelRaised) -> No
                 state.expired_rooms.remember(key)
 
 
+def _make_titles_addresses(state: ChatState, raised: LevelRaised) -> None:
+    for key in undisputed_titles(state):
+        state.aliases.claim(state, key, state.room_settings.get(key).title, raised.entry.index)
+
+
 def _vouch_for_everybody(state: ChatState, raised: LevelRaised) -> None:
     state.lapses.vouched_ms = dict.fromkeys(state.sign_on.identities, raised.entry.time_ms)
 
@@ -173,6 +179,7 @@ _STEPS: list[tuple[int, Callable[[ChatState, LevelRaised], None]]] = [
     (rules.SAFEGUARDS_AFTER_LOSS.since_level, _hold_back_scheduled_after_restore),
     (rules.RESTORE_NOTES_WHAT_WAS_ON.since_level, _infer_what_restore_turned_off),
     (rules.EXPIRED_ROOMS.since_level, _recover_names_of_expired_rooms),
+    (rules.TITLES_ARE_ADDRESSES.since_level, _make_titles_addresses),
     (rules.SIGN_ON_LAPSES.since_level, _vouch_for_everybody),
     (rules.CLOSED_BY_DEFAULT.since_level, _close_team_unless_opened),
     (rules.FILE_TEXTS.since_level, _read_older_files),

@@ -187,6 +187,8 @@ class Access(Part):
             refusal: str | None = "token_invalid"
         elif key in self.rooms and not self.rooms[key].maker:
             refusal = "room_direct"
+        elif isinstance(given, MakePrivate) and state.aliases.room_behind(state, key):
+            refusal = "name_is_title"
         elif isinstance(given, MakePrivate):
             kept = _kept(state, key, given) if room is not None and key not in self.rooms else []
             refusal = self._make(key, time_ms, room, requester, kept, is_admin=is_admin)
@@ -289,6 +291,14 @@ class Access(Part):
             insort(self._of.setdefault(target.id, []), key)
         self.rooms[key].put(target.id, Member(role, time_ms if before is None else before.since_ms))
         self._journal.note(AccessChanged(key, (target.id,)))
+        return None
+
+    def add_members(self, state: ChatState, key: bytes, entry: Entry, accounts: Iterable[int]) -> str | None:
+        """Add enabled accounts to a private room that they are not in. Returns `last_owner` if it has no owner."""
+        for id in accounts:
+            account = state.accounts.by_id[id]
+            if refusal := self._set_member(key, entry.time_ms, account, RoomRole.MEMBER, state.accounts):
+                return refusal
         return None
 
     def _remove_member(self, key: bytes, target: Account | None, accounts: Accounts) -> str | None:

@@ -217,6 +217,8 @@ class MyRooms(TablePart, RecordRows):
             return "token_invalid"
         if key in state.access.rooms:
             return "room_private"
+        if state.aliases.room_behind(state, key):
+            return "name_is_title"
         if key not in self.created and not self._may_create(state, key):
             return "too_many_rooms"
         if not state.is_listed(key):

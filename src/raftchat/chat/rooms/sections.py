@@ -224,6 +224,12 @@ class Sections(TablePart):
             if not self._of[account]:
                 del self._of[account]
 
+    def put_beside(self, account: int, key: bytes, other: bytes) -> None:
+        """Put a room into the account's section that has the other room, unless it is in a section already."""
+        if (row := self._by_account.get(account, other)) and not self._by_account.get(account, key):
+            self._put(account, key, row[0])
+            self._journal.note(SectionsChanged(account))
+
     def _put(self, account: int, key: bytes, id: int) -> None:
         self._by_account.put((account, key), (id,))
         self._by_room.put((key, account))

@@ -158,10 +158,30 @@ class SettingsOfRooms(Part):
         is_owner = given.session and state.accounts.admins and not state.accounts.may_administer(given.session[0])
         if is_owner and needs_administrator(values):
             return "admin_only"
+        if refusal := self.claim_title(state, entry, values, given.session):
+            return refusal
         if "Archived" in values and self.is_archived(key):
             state.tell(ArchiveOverruled(key))
         self.put(key, self.get(key).changed_by(values), entry.index)
         return None
+
+    def claim_title(
+        self, state: ChatState, entry: Entry, values: Mapping[str, Any], session: tuple[int, int] | None
+    ) -> str | None:
+        """Make the `Title` among the values an alias of the entry's room. Returns why the change must be refused.
+
+        An external person's title becomes no alias, since a refusal would tell them which rooms there are. A change
+        without a session, as by an import, keeps a title that is taken.
+        """
+        if "Title" not in values or (session is not None and session[0] in state.externals.rooms):
+            return None
+        refusal = state.aliases.claim(state, entry.key, values["Title"], entry.index)
+        return None if session is None else refusal
+
+    def touch(self, key: bytes, index: int) -> None:
+        """Note that the room's aliases have changed, which clients get with its settings."""
+        self._store(key, self.get(key), index)
+        self._journal.note(SettingsChanged(key))
 
     def put(self, key: bytes, settings: RoomSettings, index: int) -> None:
         """Settings that return to the default stay stored, because a resumed stream has to tell of that."""
@@ -178,14 +198,15 @@ class SettingsOfRooms(Part):
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
         # A quiet announcement room must not come back open to all. An archive would block a name that nobody sees.
         if not removed.by_retention or self.is_archived(removed.key):
-            self._forget(removed.key)
+            self._forget(state, removed.key)
 
     @on(ReadersChanged)
     def _keep_private(self, state: ChatState, changed: ReadersChanged) -> None:
         if changed.was_private and changed.members is None:
-            self._forget(changed.key)
+            self._forget(state, changed.key)
 
-    def _forget(self, key: bytes) -> None:
+    def _forget(self, state: ChatState, key: bytes) -> None:
+        state.aliases.forget(key)
         if self.of.pop(key, None) is not None:
             del self._changed_at[key]
             self.restricted.discard(key)

@@ -48,7 +48,7 @@ class RoomSettings(Settings, frozen=True):
         str,
         Meta(max_length=TITLE_MAX_CHARACTERS),
         Setting(
-            "Shown instead of the name, which stays the room's address. Empty: none.",
+            "Shown instead of the name. It then works wherever the name does, and so do former titles. Empty: none.",
             level=6,
             first_export_wins=True,
             check=checked_title,

@@ -127,6 +127,10 @@ class DefaultRooms(Part):
         if not removed.by_retention:
             self._forget(removed.key)
 
+    def replace(self, name: str, other: str) -> None:
+        """Give a room's place on the list, if it has one, to another public room."""
+        self.names = list(dict.fromkeys(other if each == name else each for each in self.names))
+
     def _forget(self, key: bytes) -> None:
         self.names = [name for name in self.names if name.encode() != key]
 

@@ -199,6 +199,8 @@ class MemberRights(Part):
     def _change_room(self, state: ChatState, entry: Entry, given: ChangeOwnRoom) -> str | None:
         if not self.may_change_room(state, given.by, key := entry.key):
             return "admin_only"
+        if refusal := state.room_settings.claim_title(state, entry, given.values(), given.session):
+            return refusal
         old = state.room_settings.get(key)
         if (new := old.changed_by(given.values())) != old:
             state.room_settings.put(key, new, entry.index)

@@ -43,6 +43,7 @@ __all__ = [
     "MailedInvites",
     "MailedLinks",
     "MemberRights",
+    "Merged",
     "Message",
     "MissingPeople",
     "MovedMessage",
@@ -775,6 +776,42 @@ class MemberRights:
 
 
 @dataclass(frozen=True, slots=True)
+class Merged:
+    room: str = ""
+    """The room that remains."""
+    people: int = 0
+    """How many join it."""
+    new_readers: int = 0
+    """How many can read the remaining room only by the merge, or will read what a private room's incoming hooks
+    post.
+    """
+    people_left: int = 0
+    """External people whom only an administrator can add to a public room."""
+    hooks: int = 0
+    """How many move. Their URLs stay."""
+    hooks_left: int = 0
+    """Those whose creator cannot read the remaining room."""
+    tokens_left: int = 0
+    """Tokens that are limited to the archived room, and do not cover the other."""
+    scheduled_left: int = 0
+    """Scheduled messages and room reminders. They fail, and their writers are told."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Merged:
+        get: Any = value.get
+        return cls(
+            get("RoomName", ""),
+            get("People", 0),
+            get("NewReaders", 0),
+            get("PeopleLeft", 0),
+            get("Hooks", 0),
+            get("HooksLeft", 0),
+            get("TokensLeft", 0),
+            get("ScheduledLeft", 0),
+        )
+
+
+@dataclass(frozen=True, slots=True)
 class Message(MessageMethods):
     id: int
     """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
@@ -1311,8 +1348,8 @@ class Room:
     direct: tuple[str, ...] = ()
     """The people of a direct room."""
     title: str = ''
-    """Shown instead of the name, which stays the room's address. Empty: none. Left out at its default, unless that
-    is `true`.
+    """Shown instead of the name. It then works wherever the name does, and so do former titles. Empty: none. Left
+    out at its default, unless that is `true`.
     """
     archived: bool = False
     """The room is read and searched, and its messages can be deleted. Posts, edits, reactions, pins and topics get
@@ -1325,6 +1362,10 @@ class Room:
     task_per_thread: bool = False
     """Each new message that is no reply becomes an open task, except calls and automatic mails. Left out at its
     default, unless that is `true`.
+    """
+    aliases: tuple[str, ...] = ()
+    """The present and former titles that work like `Name`, oldest first. Left out if there are none, or you may not
+    read the room.
     """
     external: bool = False
     """`true` if an external person may read the room."""
@@ -1364,6 +1405,7 @@ class Room:
             get("Archived", False),
             get("Announcements", False),
             get("TaskPerThread", False),
+            () if get("Aliases") is None else tuple(value["Aliases"]),
             get("External", False),
             get("Retention"),
             get("Notes", False),
@@ -1416,7 +1458,7 @@ class RoomReminder:
 class RoomSettings:
     room: str = ""
     title: str = ""
-    """Shown instead of the name, which stays the room's address. Empty: none."""
+    """Shown instead of the name. It then works wherever the name does, and so do former titles. Empty: none."""
     archived: bool = False
     """The room is read and searched, and its messages can be deleted. Posts, edits, reactions, pins and topics get
     403 `room_archived`.

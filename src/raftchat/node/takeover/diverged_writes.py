@@ -32,6 +32,8 @@ from raftchat.chat.hooks.commands import KIND_HOOK
 from raftchat.chat.links.state import KIND_LINK_PREVIEWS
 from raftchat.chat.messages.saved import KIND_SAVE
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
+from raftchat.chat.rooms.aliases import KIND_ALIAS
+from raftchat.chat.rooms.merging import KIND_MERGE
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.rooms.notes import KIND_NOTE
 from raftchat.chat.rooms.owners import KIND_OWNER
@@ -53,6 +55,7 @@ from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
 
 _OTHER_KINDS = (
+    *(KIND_ALIAS, KIND_MERGE),
     *(KIND_ACCESS, KIND_BOT, KIND_CREATE_ROOM, KIND_EMOJI, KIND_EXTERNAL, KIND_FACTOR),
     *(KIND_GROUP, KIND_HOOK, KIND_MEMBER_RIGHTS, KIND_PICTURE, KIND_PIN, KIND_PROFILE),
     *(KIND_PURGE, KIND_REACTION, KIND_REMOVE_ROOM, KIND_SAVE, KIND_SCHEDULE, KIND_SETTINGS),

@@ -89,7 +89,7 @@ def document(config: Config) -> Json:
         "security": [{}, {"bearer": []}, {"cookie": []}, {"cookieByTls": []}],
         "components": {
             "schemas": _all_schemas(config),
-            "parameters": {"Room": api.path("room", api.room_shape(config))},
+            "parameters": {"Room": api.path("room", api.room_shape(config), "Its name, or one of its `Aliases`.")},
             "headers": _HEADERS,
             "responses": {str(status): _refusal(status, text) for status, text in _STATUSES.items()},
             "securitySchemes": _SECURITY,

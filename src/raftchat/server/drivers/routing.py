@@ -19,11 +19,14 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import Receive, Scope
 
-from raftchat.config import Config
+from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Access, Handler
 from raftchat.server.core.http.paths import is_room
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import Query
 from raftchat.server.core.http.write_check import WriteCheck
+from raftchat.server.core.services.room_addresses import may_be_new_title
 from raftchat.server.core.services.services import Services
 
 PACKAGES = (
@@ -60,8 +63,9 @@ def _priority(route: api.Route) -> tuple[list[tuple[bool, str]], str]:
 class Resource:
     """The routes of one path."""
 
-    def __init__(self, routes: list[api.Route], handlers: dict[str, Handler], config: Config) -> None:
+    def __init__(self, routes: list[api.Route], handlers: dict[str, Handler], services: Services) -> None:
         self.path, self.access = routes[0].path, routes[0].access
+        self._services, config = services, services.config
         if any(route.access is not self.access for route in routes):
             raise ValueError(f"The methods of {self.path} differ in `access`")
         self.routes = {route.method: route for route in routes}
@@ -88,8 +92,20 @@ class Resource:
         if request.method not in self.handlers:
             raise HTTPException(405)
         await self.check(request.scope, request.receive)
+        if "room" in request.path_params and self._may_lack_title(request):
+            await self._services.wait_current()
         response: Response = await self.handlers[request.method](request)
         return response
+
+    def _may_lack_title(self, request: Request) -> bool:
+        """Whether to catch up first. A handler finds the room of a title before it waits for anything."""
+        services = self._services
+        try:
+            name = services.room_of_segment(request.path_params["room"].encode("latin-1"))
+            is_new = may_be_new_title(services, session_of(request.scope), name)
+            return is_new and not Query(request.scope["query_string"], services.config).local()
+        except Problem:
+            return False  # The handler refuses it, in the order of its own checks.
 
 
 class Router:
@@ -104,7 +120,7 @@ class Router:
         for route, handler in declared_routes():
             routes.setdefault(route.path, []).append(route)
             handlers.setdefault(route.path, {})[route.method] = self._bind(handler)
-        resources = {path: Resource(routes[path], handlers[path], services.config) for path in routes}
+        resources = {path: Resource(routes[path], handlers[path], services) for path in routes}
         self.room = resources.pop(ROOM_PATH)
         self.others = list(resources.values())
         """In order of priority."""

@@ -7,6 +7,7 @@ import sys
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -152,7 +153,7 @@ def test_a_route_that_the_fast_path_would_serve_differently_cannot_be_frequent(
 def test_the_methods_of_a_path_have_one_access_rule() -> None:
     both = [api.Route("GET /zoo", access=api.Access.GUESTS), api.Route("PUT /zoo")]
     with pytest.raises(ValueError, match="/zoo differ in `access`"):
-        Resource(both, {"GET": handler, "PUT": handler}, Config())
+        Resource(both, {"GET": handler, "PUT": handler}, SimpleNamespace(config=Config()))
 
 
 def test_only_these_paths_skip_a_check() -> None:

@@ -7,7 +7,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.logins import login_of
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.room_addresses import is_unknown_address, new_room_refusal
+from raftchat.server.core.services.room_addresses import is_unknown_address, may_be_new_title, new_room_refusal
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import is_external
 
@@ -126,7 +126,11 @@ def lacks_recipient(services: Services, session: Session | None, key: bytes) -> 
 def may_be_refused(services: Services, session: Session | None, key: bytes) -> bool:
     """Whether the room, as this worker knows it, might refuse this session's post, or its name may mean another."""
     state = services.replica.state
-    if key not in state.rooms and (is_unknown_address(state, key) or new_room_refusal(services, session, key)):
+    if key not in state.rooms and (
+        is_unknown_address(state, key)
+        or may_be_new_title(services, session, key)
+        or new_room_refusal(services, session, key)
+    ):
         return True
     is_restricted = key in state.room_settings.restricted
     return is_restricted or services.visibility.is_hidden(session, key) or lacks_recipient(services, session, key)

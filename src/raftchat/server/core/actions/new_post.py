@@ -106,7 +106,7 @@ def _parsed(services: Services, session: Session | None, room: bytes, body: obje
     if body.keys() <= _PLAIN:
         return NewPost(Draft(_string(body, "Message")), None, _user(session, body))
     if not body.keys() <= _KNOWN:
-        _refuse_dropped_restriction(room_meant(services.replica.state, session, room), body)
+        _refuse_dropped_restriction(room_meant(services, session, room), body)
     reply, files = _reply(body), _files(body)
     text = "" if files and "Message" not in body else _string(body, "Message")
     # A served preview, which a program posts back, is an object.

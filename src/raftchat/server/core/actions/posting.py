@@ -32,6 +32,7 @@ from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.keys import digest_of, forms_of, key_after, meta_of
 from raftchat.chat.messages.message import Members, post_value, repeatable
+from raftchat.chat.rooms.merging import merged_into
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.identity import require_current
@@ -57,6 +58,7 @@ from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body
 from raftchat.server.core.services.room_addresses import refuse_account, refuse_new_room
+from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 
 Upload = AbstractAsyncContextManager[tuple[NewPost, Sequence[IncomingFile]]]
@@ -287,7 +289,18 @@ def _require_right(services: Services, session: Session | None, room: bytes) -> 
     if room not in services.replica.state.rooms:
         refuse_new_room(services, session, room)
     if room in services.replica.state.room_settings.restricted:
+        _refuse_merged(services, session, room)
         require_unarchived(services, room)
+
+
+def _refuse_merged(services: Services, session: Session | None, room: bytes) -> None:
+    """Raises Problem `room_archived` that says where the room went. A token for some rooms learns no other's name."""
+    if services.replica.state.room_settings.is_archived(room):
+        with reading():
+            into = merged_into(services.replica.state, room)
+        if into is not None:
+            where = f"{into.decode()!r}" if services.visibility.sees(session, into) else "another room"
+            raise Problem("room_archived", f"This room was merged into {where}, and is archived. Post there.")
 
 
 def _require_admitted(services: Services, room: bytes, user: str, members: Members) -> None:

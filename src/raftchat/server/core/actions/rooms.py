@@ -80,7 +80,7 @@ def _people(services: Services, session: Session, names: list[str]) -> dict[int,
 async def create_public(services: Services, session: Session | None, room: bytes) -> None:
     """From a worker that has caught up. The session's account joins it. Raises Problem."""
     state = services.replica.state
-    refuse_address(state, room)
+    refuse_address(services, session, room)
     joined = session is None or state.my_rooms.record(session.account.id, room).joined
     if room not in state.my_rooms.created or not joined:
         await commit_account_change(services, session, my_rooms.create_room(room))
@@ -94,7 +94,7 @@ async def create_private(
     `keep`: the names of those who stay in a public room. None: all who are in it.
     """
     state, own = services.replica.state, session.account.id
-    refuse_address(state, room)
+    refuse_address(services, session, room)
     staying: bool | list[int] = False
     # The log refuses everybody else a name that is in use.
     if session.account.is_admin and state.is_listed(room) and room not in state.access.rooms:

@@ -16,13 +16,15 @@ class RoomSettingsFrame(Frame):
     meaning = "`GET /rooms/{room}/settings`, after a change (also after `since`)."
     room_name: str
     settings: Annotated[Any, Rule(schema=api.ref("RoomSettings"))]
+    aliases: Annotated[list[str], Rule("The present and former titles that work like the room's name.")]
 
 
 class RoomSettingsFeed(RoomValueFeed):
     flag, frames, event = "settings", (RoomSettingsFrame,), SettingsChanged
 
     def frame_of(self, key: bytes) -> Frame:
-        return RoomSettingsFrame(key.decode(), self._services.replica.state.room_settings.get(key))
+        state = self._services.replica.state
+        return RoomSettingsFrame(key.decode(), state.room_settings.get(key), state.aliases.of(key))
 
     def changed_after(self, index: int) -> Iterable[bytes]:
         return self._services.replica.state.room_settings.changed_after(index)

@@ -59,6 +59,11 @@ def user_of_segment(segment: str) -> str:
     return _decode(segment.encode("latin-1"), "The user's name", "invalid_path")
 
 
+def title_of_segment(segment: str) -> str:
+    """The room's title in a raw path segment. Raises Problem `invalid_path`."""
+    return _decode(segment.encode("latin-1"), "The title", "invalid_path")
+
+
 class Query:
     """The parameters of one request."""
 

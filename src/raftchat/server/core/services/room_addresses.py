@@ -1,8 +1,9 @@
 """What a name means where a client names a room, and when it may begin a new one.
 
-`#general` is the room `general`, and `@bob` is a person, unless a room has exactly that name. Requests that change
-or delete a room take `#general` literally, and those that create one refuse it. A room that begins with a post is
-public, so a wrong name would publish what was meant for a private room or for one person.
+`#general` is the room `general`, a present or former title is its room (`chat/rooms/aliases.py`), and `@bob` is a
+person, unless a room has exactly that name. Requests that change or delete a room take `#general` literally, and those
+that create one refuse it. A room that begins with a post is public, so a wrong name would publish what was meant for a
+private room or for one person.
 """
 
 from __future__ import annotations
@@ -15,11 +16,24 @@ import orjson
 
 from raftchat.chat.accounts import names
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.migrations import rules
+from raftchat.chat.rooms.aliases import ALIASES_MAX, address, names_and_titles
 from raftchat.chat.rooms.expired_rooms import FIRST_ROOM, is_awaited
 from raftchat.chat.state import ChatState
-from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.visibility import is_external
+
+declare("name_is_title", Kind(409, False, "This is a present or former title of a room. Choose another name."))
+declare(
+    "title_taken",
+    Kind(409, False, "Another room has this name or title, or had this title. Choose another, or have it freed."),
+)
+declare(
+    "too_many_titles",
+    Kind(409, False, "A room keeps at most {max} titles. Free a former one first.", max=ALIASES_MAX),
+)
 
 _PERSON = re.compile(r"[\s#]*[@\N{FULLWIDTH COMMERCIAL AT}]\s*(\S.*)")
 
@@ -35,18 +49,48 @@ def is_unknown_address(state: ChatState, key: bytes) -> bool:
     return not state.is_listed(key) and (key.startswith(b"#") or person_named(key) is not None)
 
 
-def room_meant(state: ChatState, session: Session | None, key: bytes) -> bytes:
-    """Return `general` for `#general` if only that room exists, and otherwise the key. Checks no rights."""
+def room_called(services: Services, session: Session | None, name: bytes) -> bytes:
+    """Return the key of the room that has this name or alias, and otherwise the name.
+
+    A title is a secret of those who see its room, so for all others it is the name of no room.
+    """
+    state = services.replica.state
+    if (key := state.aliases.room_behind(state, name)) is None:
+        return name
+    if session is not None and key in state.trash.rooms:
+        is_reader = state.trash.gives_back(state, session.account.id, key)
+        return key if is_reader and key in (session.rooms or (key,)) else name
+    return key if services.visibility.would_see(session, key) else name
+
+
+async def rooms_called(services: Services, session: Session | None, names: list[str] | None) -> list[str] | None:
+    """Return the names of the rooms that a body lists, in order and each once. Raises as `Services.wait_current`."""
+    if not all(services.visibility.sees(session, name.encode()) for name in names or ()):
+        await services.wait_current()
+    return names and list(dict.fromkeys(room_called(services, session, name.encode()).decode() for name in names))
+
+
+def may_be_new_title(services: Services, session: Session | None, name: bytes) -> bool:
+    """Whether a worker that lags should catch up, because another node may just have given a room this title."""
+    state, key = services.replica.state, room_called(services, session, name)
+    # The time of the answer must not tell an external person which rooms exist.
+    is_known = services.visibility.sees(session, key) if is_external(session) else state.is_listed(key)
+    return not is_known and services.is_ready and rules.TITLES_ARE_ADDRESSES.holds(state)
+
+
+def room_meant(services: Services, session: Session | None, key: bytes) -> bytes:
+    """Like `room_called`, and `general` for `#general` if only that room exists. The caller must check rights."""
+    state = services.replica.state
     if not key.startswith(b"#") or state.is_listed(key) or not state.is_listed(key[1:]):
-        return key
+        return room_called(services, session, key)
     return key if session is not None and key in (session.rooms or ()) else key[1:]
 
 
 async def find_room_meant(services: Services, session: Session | None, key: bytes) -> bytes:
     """Like `room_meant`, but first catches up if another node may just have created either room. Raises Problem."""
-    if is_unknown_address(services.replica.state, key):
+    if is_unknown_address(services.replica.state, key) or may_be_new_title(services, session, key):
         await services.wait_current()
-    return room_meant(services.replica.state, session, key)
+    return room_meant(services, session, key)
 
 
 def refuse_account(state: ChatState, key: bytes) -> None:
@@ -55,14 +99,56 @@ def refuse_account(state: ChatState, key: bytes) -> None:
         raise Problem("room_is_person", f"{key.decode()!r} is the address of a person. Choose another room name.")
 
 
-def refuse_address(state: ChatState, key: bytes) -> None:
-    """Raise Problem for a new room `@ada` or `#board`, which would get the messages for ada or for `board`.
+def refuse_address(services: Services, session: Session | None, key: bytes) -> None:
+    """Raise Problem for a new room `@ada`, `#board` or one named like a title, which would get others' messages.
 
     Each name with `#` is refused, since the answer must not tell whether a private room exists.
     """
-    refuse_account(state, key)
+    refuse_account(state := services.replica.state, key)
+    if (holder := state.aliases.room_behind(state, key)) is not None:
+        raise Problem("name_is_title", _taken(services, session, key.decode(), holder))
     if key.startswith(b"#") and not state.is_listed(key):
         raise Problem("room_lookalike", f"{key.decode()!r} is the address of a room. Write the name without #.")
+
+
+def refuse_title(services: Services, session: Session | None, key: bytes, title: str) -> None:
+    """Raise Problem `title_taken` if another room has this name or title, or had the title; or `too_many_titles`."""
+    state, wanted = services.replica.state, address(title)
+    holder = state.aliases.room_titled(title)
+    if not wanted or holder == key or is_external(session) or not rules.TITLES_ARE_ADDRESSES.holds(state):
+        return
+    # The log tries only the usual spellings of a name, since it cannot visit all rooms for each title.
+    rivals = (other for each, other in names_and_titles(state) if each == wanted and other != key)
+    if (rival := holder or min(rivals, default=None)) is not None:
+        raise Problem("title_taken", _taken(services, session, title, rival))
+    if refusal := state.aliases.refusal(state, key, title):
+        raise Problem(refusal)
+
+
+def title_has_come_free(services: Services, session: Session | None, key: bytes, title: str) -> bool:
+    """Whether setting a room's title again would make it an alias, since the room that shared it has another now."""
+    state = services.replica.state
+    if not address(title) or state.aliases.room_titled(title) or is_external(session):
+        return False
+    try:
+        refuse_title(services, session, key, title)
+    except Problem:
+        return False
+    return rules.TITLES_ARE_ADDRESSES.holds(state)
+
+
+def _taken(services: Services, session: Session | None, text: str, holder: bytes) -> str:
+    """Return who has a name or title, and the remedy. It tells nothing more of a room that the session does not see."""
+    state, name = services.replica.state, holder.decode()
+    if not services.visibility.would_see(session, holder):
+        return f"{text!r} belongs to a private room, or to one in the trash. Choose another."
+    if address(text) in (address(name), address(state.room_settings.get(holder).title)):
+        return f"{text!r} is the name or title of the room {name!r}. Use that room by its name, or choose another."
+    return (
+        f"{text!r} is a former title of the room {name!r}, and still leads there. Choose another, or have an owner"
+        f" of that room free it: `raft-chat room free-title {shlex.quote(name)} {shlex.quote(text)}`, or"
+        f" DELETE /rooms/{quote(name, safe='')}/aliases/{quote(address(text), safe='')}."
+    )
 
 
 def new_room_refusal(services: Services, session: Session | None, key: bytes) -> Problem | None:
@@ -98,9 +184,11 @@ def refuse_new_room(services: Services, session: Session | None, key: bytes) -> 
 
 
 def rooms_titled(state: ChatState, name: str) -> list[bytes]:
-    """Return the rooms with this title, in any letter case, whoever may see them."""
-    wanted = " ".join(name.lstrip("# ").split()).casefold()
-    return [key for key, each in state.room_settings.of.items() if each.title and each.title.casefold() == wanted]
+    """Return the rooms with this title or alias, whoever may see them. Titles that several rooms have are no alias."""
+    if (holder := state.aliases.room_titled(name)) is not None:
+        return [holder]
+    wanted = address(name)
+    return [key for key, each in state.room_settings.of.items() if wanted and address(each.title) == wanted]
 
 
 def _private_lookalike(state: ChatState, session: Session | None, name: str) -> bytes | None:

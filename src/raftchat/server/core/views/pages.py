@@ -118,7 +118,7 @@ class Pages(Feature):
         services.counters.pages += 1
         replica = services.replica
         room = replica.state.room(request.key)
-        if room is None and (key := room_meant(replica.state, session, request.key)) != request.key:
+        if room is None and (key := room_meant(services, session, request.key)) != request.key:
             request, room = request._replace(key=key), replica.state.room(key)
         if room is None or services.visibility.is_hidden(session, request.key):
             return b"[]", b""

@@ -63,6 +63,8 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
         shown |= _DEFAULT_SETTINGS
     else:
         shown |= _in_brief(settings if services.visibility.sees(session, key) else settings.public())
+        if (aliases := state.aliases.of(key)) and services.visibility.sees(session, key):
+            shown["Aliases"] = aliases
     return shown
 
 

@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import Iterable, Sequence
 from datetime import tzinfo
 from functools import partial
+from itertools import chain
 from typing import Any
 
 import orjson
@@ -13,15 +14,18 @@ import orjson
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.compact_json import compact_json
 from raftchat.chat.messages.change_rows import Change
+from raftchat.chat.rooms.aliases import address, names_and_titles
 from raftchat.chat.time_zones import zone_named
 from raftchat.search import query as language
 from raftchat.search.file_passages import in_files
 from raftchat.search.find import Found, Search
 from raftchat.search.listed import search_class
+from raftchat.search.names import shown_as
 from raftchat.search.notes import NoteSearch
 from raftchat.server.core.http.problems import as_problem
 from raftchat.server.core.http.query import INDEX_MAX
 from raftchat.server.core.services.read_queue import Requester
+from raftchat.server.core.services.room_addresses import room_called
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
@@ -36,9 +40,32 @@ def parse_search(
     zone = zone or zone_named(services.replica.state.profiles.of(session.account.id).time_zone if session else "")
     try:
         account, people = session.account if session else None, services.visibility.people(session)
-        return language.parse(text, services.replica.state, account, zone, people, match, is_ranked=is_ranked)
+        state, called = services.replica.state, partial(room_called, services, session)
+        return language.parse(text, state, account, zone, people, match, is_ranked=is_ranked, room_called=called)
     except language.BadQuery as error:
         raise as_problem(error) from None
+
+
+def refuse_unknown_names(services: Services, session: Session | None, wanted: language.Query) -> None:
+    """Raise Problem `invalid_search` if `in:` or `from:` names nothing that the session sees.
+
+    Ask only after nothing was found: guests and hooks write under names that no account has.
+    """
+    state, visibility = services.replica.state, services.visibility
+    for operator, typed in wanted.named:
+        if operator == "in" and not typed.startswith("@"):
+            name = typed.removeprefix("~")
+            alike = (key for each, key in names_and_titles(state) if each == address(name))
+            keys = chain([room_called(services, session, name.encode())], alike)
+            if not any(visibility.sees(session, key) for key in keys):
+                raise as_problem(language.BadQuery("No room is called {name}.", cause="unknown_room", name=typed))
+        # A guest learns of no account.
+        elif session is not None and typed.lower() != "me":
+            name = typed.removeprefix("@")
+            if not any(
+                visibility.person(session, each) for each in (state.accounts.resolve(name), *shown_as(state, name))
+            ):
+                raise as_problem(language.BadQuery("Nobody is called {name}.", cause="unknown_assignee", name=typed))
 
 
 async def search_page(

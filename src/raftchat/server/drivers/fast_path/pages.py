@@ -12,6 +12,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.server.core.access.identity import Credential, is_current, live_session, token_invalid
 from raftchat.server.core.access.rights import require_login, require_room
 from raftchat.server.core.http.problems import Problem, no_leader
+from raftchat.server.core.services.room_addresses import room_called
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.pages import PAGE, PageRequest, Pages
 from raftchat.server.drivers.fast_path._fast_reads import PageHead
@@ -44,7 +45,7 @@ class PageCycle(FastCycle):
     def _run(self, session: Session | None) -> None:
         self._request = self._pages.request(self._segment, self._query)
         self._session = session
-        require_room(session, self._request.key)
+        require_room(session, room_called(self._services, session, self._request.key))
         if self._request.local:
             self._confirmed(self._request.min_index)
         elif self.read_index is not None:
@@ -116,7 +117,7 @@ def page_head(
         if credential is not None and session is None:
             raise token_invalid(credential)
         require_login(services, session)
-        require_room(session, request.key)
+        require_room(session, room_called(services, session, request.key))
         return session
 
     def may_ask() -> bool:

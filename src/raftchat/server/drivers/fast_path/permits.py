@@ -22,7 +22,7 @@ from raftchat.server.core.actions.writers import admit, key_owner, principal_of
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.applying.applied import Slice, Stage
-from raftchat.server.core.services.room_addresses import is_unknown_address
+from raftchat.server.core.services.room_addresses import is_unknown_address, room_called
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import is_external
@@ -51,7 +51,8 @@ def permit(
         return None
     try:
         writer = admit(services, Caller(session, None))
-        room, body = services.room_of_segment(segment), json_of(skeleton)
+        # Only a command changes where a title leads, and each such command ends all permits.
+        room, body = room_called(services, session, services.room_of_segment(segment)), json_of(skeleton)
         must_join = session and Joining.of(services).must_join(session, room)
         if must_join or is_unknown_address(services.replica.state, room):
             return None
@@ -84,6 +85,7 @@ def thread_members(services: Services, segment: bytes, parent: int) -> bytes | N
     """Return the encoded fields `ReplyTo` and `Thread` for a reply to the message `parent`. Checks no rights.
 
     None leaves the reply to a `PostCycle`: there is no such message, or its thread is expired, moved or not begun.
+    So it is for a title, since only the session tells whether that leads to a room.
     """
     state = services.replica.state
     try:

@@ -33,7 +33,7 @@ from raftchat.server.core.actions.writers import Writer, admit, failed
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import no_leader
 from raftchat.server.core.http.trusted_proxies import ForwardedClient
-from raftchat.server.core.services.room_addresses import room_meant
+from raftchat.server.core.services.room_addresses import room_called, room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
 from raftchat.server.drivers.fast_path import permits
@@ -81,7 +81,7 @@ class PostCycle(FastCycle):
         services = self._services
         self._began_s = services.clock_s()
         writer = admit(services, Caller(session, self._client(self._sender.named)))
-        room = services.room_of_segment(self._segment)
+        room = room_called(services, session, services.room_of_segment(self._segment))
         new = parse_post(services, session, room, json_of(self.body))
         if not must_wait(services, writer, room, new):
             self._propose(session, room, check(services, writer, room, new))
@@ -108,7 +108,7 @@ class PostCycle(FastCycle):
         go_on()
 
     def _check(self, writer: Writer, room: bytes, new: NewPost) -> None:
-        room = room_meant(self._services.replica.state, writer.session, room)
+        room = room_meant(self._services, writer.session, room)
         if not (new.has_attachments or new.is_urgent):
             with suppress(RefusedUnlessRepeated):  # Looking for an earlier attempt takes a task.
                 self._propose(writer.session, room, check(self._services, writer, room, new))

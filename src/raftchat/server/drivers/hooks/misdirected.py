@@ -52,7 +52,8 @@ def _refusal(state: ChatState, hook: Hook, channel: str) -> str | None:
     if not rooms and (account := state.accounts.resolve(channel)) and not account.is_bot:
         return _person_refusal(state, hook, account)
     is_private = any(key in state.access.rooms and not state.trash.holds_public(key) for key in rooms)
-    return "channel_is_private" if is_private and hook.key not in rooms else None
+    is_own = any(key.decode() in (hook.room, *hook.former_rooms) for key in rooms)
+    return "channel_is_private" if is_private and not is_own else None
 
 
 def _private_in_any_case(state: ChatState, name: str) -> list[bytes]:

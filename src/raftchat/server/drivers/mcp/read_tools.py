@@ -18,7 +18,7 @@ from raftchat.server.core.views.inbox import inbox_page
 from raftchat.server.core.views.pages import PageRequest, Pages
 from raftchat.server.core.views.ranked_search import Cursor, ranked_page
 from raftchat.server.core.views.rooms import my_rooms_page
-from raftchat.server.core.views.search import parse_search, search_page
+from raftchat.server.core.views.search import parse_search, refuse_unknown_names, search_page
 from raftchat.server.core.views.tasks import Places, own_tasks, page_of, room_tasks
 from raftchat.server.drivers.mcp.bounds import (
     EXCERPT_MAX,
@@ -196,6 +196,8 @@ async def _search(context: Context, wish: _Search) -> Json:
     body, before, _ = await search_page(
         services, session, context.client, wanted, given(wish.before), limit, with_notes=wish.notes
     )
+    if body == b"[]" and before is None and wish.before is UNSET:
+        refuse_unknown_names(services, session, wanted)
     return _found(body, before, "IsNote")
 
 
@@ -204,6 +206,8 @@ async def _search_by_relevance(context: Context, wish: _Search) -> Json:
     wanted = parse_search(services, session, wish.query, None, given(wish.match) or "similar", is_ranked=True)
     cursor = Cursor.parse(given(wish.cursor)).below(given(wish.before))
     page = await ranked_page(services, session, context.client, wanted, cursor, limit, with_notes=wish.notes)
+    if not page.rows and page.following is None and wish.cursor is UNSET and wish.before is UNSET:
+        refuse_unknown_names(services, session, wanted)
     shown = fitting(map(_with_context, page.rows))
     following = page.cursors[len(shown)] if len(shown) < len(page.rows) else page.following
     return _with_cursors({"Messages": shown}, Cursor=None if following is None else following.text)

@@ -1,4 +1,4 @@
-"""What `@name` and `#name` mean as a tool's `RoomName`. A room of exactly that name always comes first."""
+"""What `@name`, `#name` and a title mean as a tool's `RoomName`. A room of exactly that name always comes first."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from raftchat.server.core.actions.message_fields import require_text
 from raftchat.server.core.actions.rooms import open_direct, require_direct_rooms
 from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.room_addresses import person_named
+from raftchat.server.core.services.room_addresses import may_be_new_title, person_named, room_called
 from raftchat.server.drivers.mcp.tool import Context
 
 
@@ -29,14 +29,15 @@ async def _find(context: Context, name: bytes) -> bytes | None:
     """Return the room's key, or None if the name is a person with whom the account has no direct room yet."""
     services, session = context.services, context.session
     user, has_hash = person_named(name), len(name) > 1 and name.startswith(b"#")
+    if user is not None or has_hash or may_be_new_title(services, session, name):
+        await services.wait_current()
     if user is None and not has_hash:
-        return name
-    await services.wait_current()
+        return room_called(services, session, name)
     state = services.replica.state
     if _exists(context, name):
         return name
     if user is None or (has_hash and _exists(context, name[1:])):
-        return name[1:]
+        return room_called(services, session, name[1:])
     person = services.visibility.person(session, state.accounts.resolve(user))
     room = person and state.directs.key_of((session.account.id, person.id))
     if room and not state.access.is_vacant(room):

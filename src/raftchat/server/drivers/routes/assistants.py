@@ -17,6 +17,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.room_addresses import rooms_called
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.oauth.authorization import Authorization, parse_authorization
 from raftchat.server.drivers.oauth.protocol import OAuthError, Parameters, issuer_of
@@ -140,5 +141,7 @@ async def _check(services: Services, request: Request) -> Response:
 async def _connect(services: Services, request: Request) -> Response:
     login, wish = own_session(request, login=True), await read_shape(request, services.config, ConsentWish)
     asked, age_ms = await _authorization(services, request, wish), wish.lifetime_ms or services.config.token_age_ms
-    code = await issue_code(services, login, asked, wish.rooms, wish.read_only, age_ms)
+    code = await issue_code(
+        services, login, asked, await rooms_called(services, login, wish.rooms), wish.read_only, age_ms
+    )
     return json_response(services, GivenConsent(asked.answer_url(code=code)), 201)

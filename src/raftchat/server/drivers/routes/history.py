@@ -11,6 +11,7 @@ from raftchat.server.core.access.respond import respond
 from raftchat.server.core.access.rights import require_room
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
+from raftchat.server.core.services.room_addresses import room_called
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.pages import PAGE, Pages
 from raftchat.server.drivers.routes.message_schemas import served_schemas
@@ -62,7 +63,7 @@ class History:
         """Raises Problem."""
         request = self._pages.request(segment, scope["query_string"])
         session = session_of(scope)
-        require_room(session, request.key)
+        require_room(session, room_called(self._services, session, request.key))
         await self._services.wait_readable(request.local, request.min_index)
         try:
             body, link = self._pages.render(request, session)

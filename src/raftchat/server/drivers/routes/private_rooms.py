@@ -46,6 +46,7 @@ from raftchat.server.core.http.query import user_of_segment
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.http.shape import Rule, Shape, given, missing, parse
 from raftchat.server.core.services.link.pending import rfc3339
+from raftchat.server.core.services.room_addresses import room_called
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import query_of, room_of
 
@@ -132,6 +133,8 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
             "keep_invalid", 'Keep needs "Private":true: everybody can read a public room.', kind="invalid_body"
         )
     session = session_of(scope)
+    if not (private or create):  # Whoever may mean a new room must learn that the name is a title.
+        key = room_called(services, session, key)
     require_room(session, key)
     if services.auth == "open" and (private or not create):
         raise auth_open()

@@ -11,7 +11,7 @@ from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.http.times import time_ms_of
 from raftchat.server.core.services.read_queue import Requester
-from raftchat.server.core.services.room_addresses import find_room_meant, room_meant
+from raftchat.server.core.services.room_addresses import find_room_meant, room_called, room_meant
 from raftchat.server.core.services.services import Services
 
 
@@ -21,13 +21,14 @@ def query_of(services: Services, request: Request) -> Query:
 
 
 def room_of(services: Services, request: Request) -> bytes:
-    """The key of the path's `{room}`. Raises Problem `invalid_path`, `room_…`."""
-    return services.room_of_segment(request.path_params["room"].encode("latin-1"))
+    """The key of the room whose name or title is the path's `{room}`. Raises Problem `invalid_path`, `room_…`."""
+    name = services.room_of_segment(request.path_params["room"].encode("latin-1"))
+    return room_called(services, session_of(request.scope), name)
 
 
 def addressed_room_of(services: Services, request: Request) -> bytes:
     """Like `room_of`, but `#general` may mean `general`. Unlike `destination_of`, it does not catch up first."""
-    return room_meant(services.replica.state, session_of(request.scope), room_of(services, request))
+    return room_meant(services, session_of(request.scope), room_of(services, request))
 
 
 async def destination_of(services: Services, request: Request) -> bytes:

@@ -29,6 +29,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import user_of_segment
 from raftchat.server.core.http.setting_shapes import settings_in, with_settings
 from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.room_addresses import refuse_title, title_has_come_free
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.rooms import people_in
 from raftchat.server.drivers.routes.request import own_session, query_of, room_of
@@ -106,6 +107,10 @@ async def _put_settings(services: Services, request: Request) -> Response:
     changed = old.differences(stored)
     if manager.owner_of and needs_administrator(changed):
         raise Problem("admin_only")
+    if "Title" in changed:
+        refuse_title(services, writer.session, key, changed["Title"])
+    elif title_has_come_free(services, writer.session, key, stored.get("Title", "")):
+        changed["Title"] = stored["Title"]
     if changed:
         what, audited = RoomSettings.audited(changed, is_private=key in state.access.rooms)
         await manager.audit(services, what, key.decode(), audited)

@@ -27,6 +27,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.http.shape import schema_of
+from raftchat.server.core.services.room_addresses import may_be_new_title, room_called
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.retention import dry_run_json
@@ -64,6 +65,12 @@ def details_shape(config: Config, more: Json) -> Json:
         **{
             name: schema | {"description": f"{schema['description']} Left out at its default, unless that is `true`."}
             for name, schema in schema_of(config, RoomSettingsChange)["properties"].items()
+        },
+        Aliases={
+            "type": "array",
+            "items": {"type": "string"},
+            "description": "The present and former titles that work like `Name`, oldest first. Left out if there are"
+            " none, or you may not read the room.",
         },
         External={"type": "boolean", "description": "`true` if an external person may read the room."},
         Retention=api.ref("RoomLimits"),
@@ -202,8 +209,8 @@ async def _find_room(services: Services, request: Request) -> Response:
 
 
 async def find_by_short_url(services: Services, request: Request, segment: bytes) -> Response:
-    key = services.room_of_segment(segment)
     session = session_of(request.scope)
+    key = room_called(services, session, services.room_of_segment(segment))
     require_room(session, key)
     if not services.visibility.sees(session, key):
         # This worker may be behind. Only the absence of a room needs confirming.
@@ -244,7 +251,10 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
 
     Answers 204 even if there is no such room, so that a repeated request ends like the first. Raises Problem.
     """
-    key = services.room_of_segment(segment)
+    name, session = services.room_of_segment(segment), session_of(scope)
+    if may_be_new_title(services, session, name):
+        await services.wait_current()
+    key = room_called(services, session, name)
     manager = await room_manager(services, caller_of(scope), key, erases=True)
     if Query(scope["query_string"], services.config).flag("dry_run", strict=True):
         await services.wait_current()

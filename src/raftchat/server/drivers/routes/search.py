@@ -32,7 +32,7 @@ from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.ranked_search import Cursor, ranked_page
-from raftchat.server.core.views.search import parse_search, search_page
+from raftchat.server.core.views.search import parse_search, refuse_unknown_names, search_page
 from raftchat.server.drivers.routes.request import addressed_room_of, client_of, own_session, query_of
 from raftchat.server.drivers.routes.rooms import redirect_to_room
 
@@ -100,6 +100,7 @@ def _paging(config: Config, orders: Sequence[str] = _ORDERS) -> list[Json]:
         _WORDS | {"required": True},
         _MATCH,
         api.query("notes", {"type": "boolean", "default": False}, "Also search the notes of rooms: see `IsNote`."),
+        api.flag("check_names", "`true`: 400 in place of no results, if `in:` or `from:` names nothing that you see."),
         api.query("time_zone", {"type": "string"}, "For dates: a name such as Europe/Berlin. Default: the account's."),
         api.query("utc_offset", _OFFSET, "For dates, if `time_zone` is missing or unknown: minutes east of UTC."),
         *_paging(config, (*_ORDERS, _RELEVANCE)),
@@ -120,10 +121,14 @@ async def _search(services: Services, request: Request) -> Response:
         raise Problem("invalid_query", "match must be exact, similar or fuzzy.")
     wanted = parse_search(services, session, text or "", zone, match, is_ranked=is_ranked)
     if is_ranked:
-        return await _ranked_results(services, request, given, wanted)
-    if given.text("cursor") is not None:
+        response = await _ranked_results(services, request, given, wanted)
+    elif given.text("cursor") is not None:
         raise Problem("invalid_query", "cursor needs order=relevance. The other orders take before or after.")
-    return await _results(services, request, given, wanted, "/search", with_notes=given.flag("notes"))
+    else:
+        response = await _results(services, request, given, wanted, "/search", with_notes=given.flag("notes"))
+    if given.flag("check_names") and response.body == b"[]" and "link" not in response.headers:
+        refuse_unknown_names(services, session, wanted)
+    return response
 
 
 @api.Route(

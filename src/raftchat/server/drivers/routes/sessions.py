@@ -43,6 +43,7 @@ from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.link.pending import rfc3339
+from raftchat.server.core.services.room_addresses import rooms_called
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.web_sessions import together
 from raftchat.server.core.views.accounts import ListedSession, SessionShape, Token, sessions_of
@@ -256,6 +257,7 @@ async def _end_session(services: Services, request: Request) -> Response:
 async def _make_token(services: Services, request: Request) -> Response:
     account, by = await _account(services, request, login=True, always=True)
     wish = await read_shape(request, services.config, TokenWish)
+    rooms = await rooms_called(services, session_of(request.scope), wish.rooms)
     token = new_token(services.random_bytes(TOKEN_SIZE_BYTES))
     command = commands.begin_session(
         account.id,
@@ -263,7 +265,7 @@ async def _make_token(services: Services, request: Request) -> Response:
         SessionKind.API,
         lifetime_ms=wish.lifetime_ms or services.config.token_age_ms,
         label=wish.label,
-        rooms=wish.rooms,
+        rooms=rooms and sorted(rooms),
         read_only=wish.read_only,
         by=by,
         address=caller_of(request.scope).host if account.is_admin else "",

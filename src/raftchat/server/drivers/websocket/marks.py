@@ -24,6 +24,7 @@ from raftchat.server.core.feeds.frame import refuse_unknown_fields
 from raftchat.server.core.http.problems import Problem, failed_change, refused_name
 from raftchat.server.core.http.query import INDEX_MAX
 from raftchat.server.core.services.fanout.hub import Sink, text_frame
+from raftchat.server.core.services.room_addresses import room_called
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.drivers.websocket.posts import parsed
@@ -56,7 +57,7 @@ class SocketMarks:
             read = key, read_id = self._parse(payload)
             if (session := self._login.session) is None:
                 raise login_required()
-            require_room(session, key)
+            require_room(session, key := room_called(self._batches.services, session, key))
             self._batches.add(self, session, key, read_id)
         except Problem as problem:
             self.refuse(read, problem)

@@ -33,7 +33,7 @@ from raftchat.server.core.actions.writers import Writer, admit, failed
 from raftchat.server.core.http.idempotency import check_key
 from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.services.fanout.hub import Sink
-from raftchat.server.core.services.room_addresses import room_meant
+from raftchat.server.core.services.room_addresses import room_called, room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.websocket.acks import SocketAnswers
 from raftchat.server.drivers.websocket.socket_login import SocketLogin
@@ -93,7 +93,7 @@ class SocketPosts:
             body = parsed(payload)
             key = _key_of(body)
             writer = admit(self._services, Caller(self._login.session, self._client))
-            room = self._room_of(body)
+            room = room_called(self._services, writer.session, self._room_of(body))
             new = parse_post(self._services, writer.session, room, _without_room(body))
         except Problem as problem:
             self._services.counters.requests_refused += 1
@@ -158,7 +158,7 @@ class SocketPosts:
             return
         services = self._services
         try:
-            room = room_meant(services.replica.state, post.writer.session, post.room)
+            room = room_meant(services, post.writer.session, post.room)
             new = parse_post(services, post.writer.session, room, _without_room(parsed(post.frame)))
             try:
                 value = await prepare(services, post.writer, room, new)

@@ -43,7 +43,7 @@ from raftchat.server.core.feeds.urgent import UrgentFeed
 from raftchat.server.core.http.problems import Problem, no_leader, refused_name
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.services.fanout.hub import Detail, Rooms
-from raftchat.server.core.services.room_addresses import room_meant
+from raftchat.server.core.services.room_addresses import may_be_new_title, room_meant
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.skipped_ids import kept_before
@@ -102,7 +102,10 @@ class Stream:
             credential = credential_in(services, scope)
             session = await session_or_guest(services, credential)
             if options.rooms is not None:
-                meant = (room_meant(services.replica.state, session, key) for key in options.rooms)
+                if any(may_be_new_title(services, session, key) for key in options.rooms):
+                    with suppress(Problem):  # Without a leader, a socket may listen to what this node has.
+                        await services.wait_current()
+                meant = (room_meant(services, session, key) for key in options.rooms)
                 options = options._replace(rooms=frozenset(meant))
             require_rooms(session, options.rooms)
             if session is None and not options.login and services.is_ready:

@@ -102,9 +102,8 @@ def test_a_post_to_the_name_of_an_account_creates_no_room_in_an_open_team(team):
 
 def test_a_post_to_the_title_of_a_private_room_creates_no_room_in_an_open_team(team):
     team.ask("PUT", f"/rooms/{NAME}/settings", team.zoe, {"Title": "The Board"}).raise_for_status()
-    assert codes(team, team.yan, "the board") == {"room_lookalike"}
+    assert codes(team, team.yan, "the board") == {"posted"}
     assert codes(team, "", "The Board") == {"room_not_found"}
-    assert f"Did you mean '{NAME}'?" in team.post(team.yan, room="The Board").json()["detail"]
     assert rooms(team) == [NAME]
 
 

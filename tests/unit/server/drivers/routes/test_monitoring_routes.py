@@ -520,6 +520,8 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/hooks/{id}/urgent", "put"): [("/rooms/a/hooks/1/urgent", b"{", 400)],
         ("/users/{user}/availability", "get"): [("/users/eve/availability", b"", 401)],
         ("/rooms/{room}/transcript", "get"): [("/rooms/a/transcript", b"", 401)],
+        ("/rooms/{room}/aliases/{title}", "delete"): [("/rooms/a/aliases/x", b"", 204)],
+        ("/rooms/{room}/merge", "post"): [("/rooms/a/merge", b"{", 400)],
         ("/rooms/{room}/note", "get"): [("/rooms/a/note", b"", 200)],
         ("/rooms/{room}/note", "put"): [("/rooms/a/note", b"{", 401)],
         ("/rooms/{room}/calls", "post"): [("/rooms/a/calls", b"", 401)],

@@ -209,7 +209,7 @@ def test_only_sockets_that_ask_and_may_read_hear_of_settings_also_after_a_pause(
         office.settings(NAME, office.zoe, Title="Layoffs")
         office.settings(Title="Hall")
         office.post(office.yan, "next", "hall")
-        frame = {"RoomName": "hall", "Settings": PLAIN | {"Title": "Hall"}}
+        frame = {"RoomName": "hall", "Settings": PLAIN | {"Title": "Hall"}, "Aliases": ["Hall"]}
         assert json.loads(asking.recv(5)) == frame
         assert "Post" in json.loads(plain.recv(5))
     with office.socket(office.bob, f"?settings=true&since={since}") as resumed:

@@ -40,7 +40,7 @@ class Furnished(Office):
                 (f"/me/rooms/{room}", self.yan, {"Starred": True, "ReadID": root}),
                 (f"/rooms/{room}/messages/{root}/reactions/👍", self.yan, None),
                 (f"/rooms/{room}/topic", self.zoe, {"Topic": "needle"}),
-                (f"/rooms/{room}/settings", self.ada, {"Title": "needle"}),
+                (f"/rooms/{room}/settings", self.ada, {"Title": f"needle {room}"}),
             ):
                 assert self.ask("PUT", path, token, body).is_success, path
 

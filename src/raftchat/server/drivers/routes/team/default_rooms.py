@@ -18,6 +18,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.room_addresses import rooms_called
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import query_of
 
@@ -82,6 +83,7 @@ async def _put_default_rooms(services: Services, request: Request) -> Response:
     rooms = (await read_shape(request, services.config, DefaultRoomsChoice)).rooms
     await services.wait_current()
     state = services.replica.state
+    rooms = await rooms_called(services, caller.session, rooms)
     for name in rooms or ():
         if not state.default_rooms.may_choose(state, name):
             raise Problem("room_not_found", f"There is no public room {name!r}.")

@@ -45,7 +45,7 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Json, Rule, Shape, given, parse
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.link.pending import rfc3339
-from raftchat.server.core.services.room_addresses import refuse_new_room
+from raftchat.server.core.services.room_addresses import refuse_new_room, rooms_called
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import language_of
 from raftchat.server.core.views.accounts import EndOfAccess, end_of_access
@@ -232,6 +232,7 @@ async def _create_invite(services: Services, request: Request) -> Response:
     require_password_login(by, caller_of(request.scope))
     wants_qr = query_of(services, request).flag("qr", strict=True)
     wish = parse(InviteWish, {"Address": own_address(request, config)} | await read_object(request, config), config)
+    wish = replace(wish, rooms=await rooms_called(services, session_of(request.scope), wish.rooms))
     if is_member:
         admit(services, caller_of(request.scope))
         _require_member_bounds(services, by, wish)

@@ -9,6 +9,7 @@ from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
 from raftchat.server.core.actions.posting import post
 from raftchat.server.core.actions.read_access import stored_message
 from raftchat.server.core.actions.rooms import open_direct
+from raftchat.server.core.services.room_addresses import room_called
 from raftchat.server.core.views.slack_ts import message_ts, parent_of
 from raftchat.server.drivers.slack import ids
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
@@ -82,7 +83,7 @@ async def destination(call: Call, channel: str) -> bytes:
             return await open_direct(services, call.writer, lambda: [person.name])
     room = ids.room_of(channel)
     if room is None or not services.visibility.sees(session, room):  # A name in capitals may look like an ID.
-        room = channel.removeprefix("#").encode()
+        room = room_called(services, session, channel.removeprefix("#").encode())
     call.require_invited(await call.reach(room, caught_up=True, to_post=True))
     return room
 

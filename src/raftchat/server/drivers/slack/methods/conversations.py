@@ -6,6 +6,7 @@ from heapq import nsmallest
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
+from raftchat.chat.rooms.aliases import address
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.chat.rooms.visibility import is_in_room
@@ -139,7 +140,8 @@ async def _join(call: Call) -> Json:
     "conversations.create",
     writes=True,
     restrictions=["is_private"],
-    errors={"room_in_use": "name_taken", "room_private": "name_taken", "room_lookalike": "invalid_name_specials"},
+    errors=dict.fromkeys(("room_in_use", "room_private", "name_is_title"), "name_taken")
+    | {"room_lookalike": "invalid_name_specials"},
 )
 async def _create(call: Call) -> Json:
     services, session = call.services, call.session
@@ -262,6 +264,6 @@ def _channel(call: Call, room: bytes) -> Json:
         "creator": "",
         "topic": {"value": call.shapes.text(state.topics.text(room)), "creator": "", "last_set": 0},
         "purpose": {"value": escaped(settings.title or "") if settings else "", "creator": "", "last_set": 0},
-        "previous_names": [],
+        "previous_names": [address(title) for title in state.aliases.of(room)],
         "num_members": len(people_in(call.services, call.session, room)),
     }

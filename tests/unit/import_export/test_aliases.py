@@ -1,0 +1,29 @@
+"""Rooms' titles as addresses after an import."""
+
+from __future__ import annotations
+
+from tests.support.storage.exports import Outcome, lines
+
+
+def aliases_after(folder, *rooms):
+    out = Outcome(folder, ("jsonl", lines(folder / "in.jsonl", *rooms)))
+    return {name: room["Aliases"] for name, room in out.rooms.items() if "Aliases" in room}, out.report
+
+
+def test_import_keeps_former_titles_and_who_holds_a_shared_one(tmp_path):
+    rooms = [
+        {"Room": "a", "Title": "Team"},
+        {"Room": "b", "Title": "Team", "Aliases": ["Apollo", "Team"]},
+        {"Room": "c", "Aliases": ["Once"]},
+    ]
+    assert aliases_after(tmp_path, *rooms)[0] == {"b": ["Apollo", "Team"], "c": ["Once"]}
+
+
+def test_import_settles_titles_without_aliases_as_an_upgrade_does(tmp_path):
+    rooms = [{"Room": name, "Title": title} for name, title in zip("abcd", ("Team", "team", "A", "Mine"), strict=True)]
+    assert aliases_after(tmp_path, *rooms)[0] == {"d": ["Mine"]}
+
+
+def test_import_reports_a_former_title_that_is_another_rooms_name(tmp_path):
+    aliases, report = aliases_after(tmp_path, {"Room": "a", "Aliases": ["b"]}, {"Room": "b"})
+    assert (aliases, "title as an address: title_taken" in report) == ({}, True)
