@@ -1,11 +1,12 @@
 // Routing by the URL's fragment: #/ROOM, #/ROOM/ID, or a page such as #//account. A room's name is never empty and has
-// no slash.
+// no slash. ROOM may be a title. Links that the page makes have the name, and the address then shows the present title.
 
 import { goTo } from "./frame/parts.js";
 import { pageNamed, slots } from "./slots.js";
 import { keepPlaces } from "./state/reload.js";
 import { read, write } from "./state/storage.js";
 import { byName } from "./text/names.js";
+import { presentAddress, roomCalled } from "./text/room-addresses.js";
 import { updateEntry } from "./ui/back.js";
 import { permalink } from "./ui/element.js";
 
@@ -42,7 +43,7 @@ function leavePrivateRoomAtLogout({ store, session }) {
     const room = open.includes("general") ? "general" : (open[0] ?? "general");
     lost = "";
     store.linkedID = 0;
-    if (store.page === "room") updateEntry({ room: null, shown: null }, permalink(room));
+    if (store.page === "room") updateEntry({ room: null, shown: null, titled: null }, permalink(room));
     write("room", room);
     session.open(room);
   });
@@ -53,15 +54,29 @@ export function followAddress(app) {
   const { store, session } = app;
   // isFollowed: the link's message was shown before a reload, and the reader may have moved on.
   const open = (isFollowed = false) => {
-    const { page, room, id } = parseRoute(location.hash, read("room", "general"));
+    const { page, room: given, id } = parseRoute(location.hash, read("room", "general"));
     store.setPage(page);
     if (page !== "room") return;
+    // After a reload, the entry knows the room of its title before the list of rooms has arrived.
+    const room = roomCalled(store.rooms, given) ?? (history.state?.titled?.[0] === given ? history.state.titled[1] : given);
     // Going back to this entry must lead to this room, not to the one visited last.
     if (!location.hash) updateEntry({}, permalink(room));
+    showTitle(room);
     write("room", room);
     store.linkedID = id;
     session.open(room, isFollowed ? 0 : id);
   };
+  const showTitle = (room) => {
+    const [{ room: given, id }, address] = [parseRoute(location.hash, room), presentAddress(store.rooms, room)];
+    const isThisRoom = roomCalled(store.rooms, given) === room || history.state?.titled?.join("/") === `${given}/${room}`;
+    if (!isThisRoom || !store.rooms.has(room) || (given === address && (address === room || history.state?.titled))) return;
+    updateEntry({ titled: address === room ? null : [address, room] }, permalink(address, id));
+  };
+  store.on("rooms", () => {
+    if (store.page !== "room") return;
+    if ((roomCalled(store.rooms, store.room) ?? store.room) === store.room) showTitle(store.room);
+    else open();
+  });
   addEventListener("hashchange", () => open());
   leavePrivateRoomAtLogout({ store, session });
   store.on("left", (room) => {

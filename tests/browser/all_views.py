@@ -215,6 +215,11 @@ def room_settings(walker: Walker, team: Team) -> None:
     for button in ("name", "open", "archive", "remove"):
         walker.open(f"#settings-{button}")
         walker.click("#confirm-no, #title-form-close")
+    walker.open("#settings-merge")
+    walker.page.select_option("#merge-form-into", ROOM)
+    walker.page.wait_for_selector("#merge-plan p")
+    walker.open("#merge-about")
+    walker.click("#merge-close")
     walker.open("#settings-hooks", "Add outgoing")
     walker.click("#hook-outgoing-close")
     walker.open("Edit list")

@@ -32,9 +32,9 @@ test("the sidebar follows the titles, and keeps an archive only while it is unre
 
 test("a room is completed by a word of its title, and written by its name", () => {
   const store = new Store();
-  takeSettings(store, "tmp-2", { Title: "Customer Launch" });
+  takeSettings(store, "tmp-2", { Title: "Customer Launch" }, ["Customer Launch"]);
   const [{ text, name }] = suggestRooms("laun", store.rooms);
-  assert.deepEqual([text, name], ["#tmp-2", "Customer Launch"]);
+  assert.deepEqual([text, name], ["#Customer-Launch", "Customer Launch"]);
 });
 
 test("an announcement room takes replies from all, and new messages from its owners", () => {

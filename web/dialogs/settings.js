@@ -12,11 +12,13 @@ import { ROOM_SWITCHES } from "../text/switches.js";
 import { sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
+import { onDemand } from "../ui/on-demand.js";
 import { PolicyForm } from "../ui/policy-form.js";
 import { html } from "../ui/render.js";
 import { snackbar } from "../ui/snackbar.js";
 import { switchView } from "../ui/switches.js";
 import { Dialog } from "./dialog.js";
+import { formerTitlesView } from "./former-titles.js";
 import { othersIn, stayingFields, ticked } from "./staying.js";
 
 const REFRESH_MS = 3000; // no frame announces that retention has emptied a room
@@ -222,9 +224,10 @@ export class RoomSettings {
       ${may.needsLogin && html`<p class="help" id="settings-login">${tx("<link>Log in</link> to change more settings.",
         { link: (content) => html`<a href="#//account">${content}</a>` })}</p>`}
       ${listed && (curates || title) && section(tc("of a room", "Title"), "name", title
-        ? /* Translators: "Its" is the room's. */ t("{title}. Its name in links is {name}.", { title, name: this.room })
+        ? /* Translators: "Its" is the room's. */ t("{title}. Its name, {name}, always leads here.", { title, name: this.room })
         : t("No title. The room is shown as {name}.", { name: this.room }),
         curates && button("name", title ? t("Edit title") : t("Add a title"), "", () => this.#app.editTitle(this.room)))}
+      ${formerTitlesView(this.#app, this.room, manages && ((texts, send) => this.#change(texts, send)))}
       ${listed && account && section(t("Topic"), "topic", html`<bdi>${topic || t("What this room is about.")}</bdi>`,
         mayCurate(this.#app.store, this.room) && button("topic", topic ? t("Edit topic") : t("Add a topic"), "", () => this.#app.editTopic(this.room)))}
       ${section(t("Who can see this room"), "privacy", (explains && (may.makePrivate || may.open)) || audience, html`
@@ -253,6 +256,8 @@ export class RoomSettings {
       ${listed && (curates || archived) && section(tc("heading: archiving a room", "Archive"), "archive",
         archived ? t("This room is archived. Nobody can write in it.") : t("Close the room, and keep its messages."),
         curates && button("archive", archived ? t("Unarchive room") : t("Archive room"), "", toggleArchive))}
+      ${listed && manages && section(t("Merge"), "merge", t("Bring its people and webhooks to another room, and archive it."),
+        button("merge", t("Merge into…"), "", () => onDemand(this.#app, () => import("./merge.js"))(({ showMerge }) => showMerge(this.#app, this.room))))}
       ${explains && section(t("Delete this room"), "remove", may.keep || /* Translators: "It" is the room. */ t("An administrator can restore it for seven days."),
         manages && button("remove", t("Delete room"), "", () => this.delete(), "settings-remove-why"))}
       ${!explains && html`<section><p class="help" id="settings-more">

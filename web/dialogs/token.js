@@ -2,6 +2,7 @@
 
 import { t } from "../text/i18n.js";
 import { cleanName, resolveName } from "../text/names.js";
+import { roomCalled } from "../text/room-addresses.js";
 import { checkbox, copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { lifetimeField } from "../ui/lifetime-field.js";
@@ -29,7 +30,7 @@ export class NewToken {
       fields: (form) => fieldsView(form, store.account?.Role === "admin"),
       send: ({ label, rooms, expires, readonly }) => {
         const lines = rooms.split(/\r?\n/).filter(cleanName);
-        const names = lines.map((line) => resolveName(store.rooms.keys(), line) ?? cleanName(line));
+        const names = lines.map((line) => roomCalled(store.rooms, line) ?? resolveName(store.rooms.keys(), line) ?? cleanName(line));
         const wish = { label: label.trim(), rooms: names.length ? names : null, expiresIn: expires };
         return chat.createToken(readonly ? { ...wish, readOnly: true } : wish);
       },

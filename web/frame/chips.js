@@ -2,8 +2,9 @@
 // Does not know the document.
 
 import { people, shownName } from "../state/people.js";
-import { tc } from "../text/i18n.js";
+import { t, tc } from "../text/i18n.js";
 import { lookalikeKey } from "../text/names.js";
+import { roomCalled } from "../text/room-addresses.js";
 import { isUnused, matchRank, titleOf } from "./rooms.js";
 
 /** @typedef {{ operator: string, name: string, label: string }} Chip `operator` is as in a query, such as "-from". */
@@ -30,17 +31,17 @@ export const chipText = ({ operator, label }) => ({
 
 /** @param {Store} store @param {string} text @returns {{ name: string, label: string, isExact: boolean }[]} */
 function roomsLike(store, text) {
-  const wanted = lookalikeKey(text);
+  const [wanted, called] = [lookalikeKey(text), roomCalled(store.rooms, text)];
   return [...store.rooms]
     .filter(([name, room]) => !isUnused(name, room))
     .map(([name, { direct }]) => {
       const names = direct && name !== text ? [titleOf(store, name)] : [titleOf(store, name), name];
-      return { name, direct, rank: Math.min(...names.map((each) => matchRank(each, wanted))) };
+      return { name, direct, rank: name === called ? -1 : Math.min(...names.map((each) => matchRank(each, wanted))) };
     })
     .filter(({ rank }) => rank < SUBSEQUENCE)
     .sort((a, b) => a.rank - b.rank)
     .slice(0, OFFERED_MAX)
-    .map(({ name, direct }) => ({ name, label: (direct ? "" : "#") + titleOf(store, name), isExact: lookalikeKey(name) === wanted }));
+    .map(({ name, direct }) => ({ name, label: (direct ? "" : "#") + titleOf(store, name), isExact: name === called || lookalikeKey(name) === wanted }));
 }
 
 /** Those who have left wrote messages too. @param {string} text */
@@ -85,6 +86,15 @@ export function unfinishedFilter(store, text) {
     return { typed, isRoom, offers: candidates.map(({ name, label }) => ({ chip: { operator, name, label }, rest })) };
   }
   return null;
+}
+
+/** Why a search for this text has found nothing. @param {Store} store @param {string} text */
+export function nothingFound(store, text) {
+  // With a further word, a filter that works as it is needs no choice.
+  const { typed, isRoom, offers } = unfinishedFilter(store, `${text} :`) ?? {};
+  if (!typed || offers?.length) return t("Nothing found.");
+  if (isRoom) return t("Nothing found. No room is called “{name}”.", { name: typed });
+  return people.size ? t("Nothing found. Nobody is called “{name}”.", { name: typed }) : t("Nothing found.");
 }
 
 /** "rm -rf" asks for all messages with "rm". Returns the search for the command itself, or "". @param {string} text */

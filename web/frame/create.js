@@ -1,8 +1,10 @@
 // The dialog that creates a room, public or private.
 
 import { closeButton } from "../dialogs/closing.js";
+import { roomLabel } from "../state/room-settings.js";
 import { sentences, t, tc } from "../text/i18n.js";
 import { asciiPunctuated, cleanName } from "../text/names.js";
+import { roomCalled } from "../text/room-addresses.js";
 import { errorText } from "../text/words.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
@@ -24,6 +26,10 @@ export function mountCreate({ store, session, chat, find }) {
     if (/\/|^\.\.?$/.test(name)) return { problem: t("A name cannot contain a slash, or be just one or two dots.") };
     const similar = await session.named(name);
     const room = store.rooms.get(similar);
+    if (room && similar !== name && roomCalled(store.rooms, name)) {
+      const taken = t("This is a present or former title of {room}.", { room: roomLabel(store, similar) });
+      return { problem: sentences(taken, t("Its owners can free a former title in the room’s settings.")), similar };
+    }
     if (room && !despiteSimilar) {
       const wouldHide = isPrivate && !room.role;
       const advice = wouldHide && t("It can be made private in its settings.");
@@ -79,7 +85,7 @@ export function mountCreate({ store, session, chat, find }) {
         ${anyway && html`<button id="create-anyway" type="button" @click=${(event) => submit(event, true)}>
           ${t("Create {room} anyway", { room: anyway })}</button>`}
         ${similar && html`<button class="yes" id="create-open" type="button" @click=${() => go(similar)}>
-          ${t("Open {room}", { room: similar })}</button>`}
+          ${t("Open {room}", { room: roomLabel(store, similar) })}</button>`}
         <button class="yes" type="submit" ?hidden=${similar}>${busy ? t("Creating…") : t("Create room")}</button>
       </div>
     </form>${closeButton(dialog)}`;

@@ -4,6 +4,7 @@ import { shownName } from "../state/people.js";
 import { visitedRooms } from "../state/visited-rooms.js";
 import { t } from "../text/i18n.js";
 import { cleanName, lookalikeKey } from "../text/names.js";
+import { roomCalled } from "../text/room-addresses.js";
 import { nameView } from "../ui/person-name.js";
 import { html } from "../ui/render.js";
 import { goTo, presenceAvatar, roomIcon } from "./parts.js";
@@ -16,7 +17,7 @@ const unreadCount = (room) => (room.joined && !isMuted(room) ? room.unread : 0);
 
 export function roomOptions({ store }, text) {
   const wanted = lookalikeKey(text.replace(/^[#@](?=.)/, ""));
-  const exact = cleanName(text);
+  const exact = roomCalled(store.rooms, cleanName(text));
   // A room with a title is also found by its name. Archives come after rooms that fit as well.
   const rankOf = (name, { title, archived }) => {
     const ranks = [titleOf(store, name), ...(title ? [title, name] : [])].map((each) => matchRank(each, wanted));

@@ -2,6 +2,7 @@
 
 import { closeOnClickBeside } from "../dialogs/closing.js";
 import { cleanName } from "../text/names.js";
+import { presentAddress } from "../text/room-addresses.js";
 import { avatar } from "../ui/avatar.js";
 import { element, permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -32,7 +33,7 @@ export function addDialog(store, id, label) {
 
 // Opens a room at once. The browser's own "hashchange" can come after the next key, which would go to the old room.
 export function goTo(store, name, id = 0) {
-  const isThere = location.hash === permalink(name, id);
+  const isThere = [name, presentAddress(store.rooms, name)].some((each) => location.hash === permalink(each, id));
   if (!isThere) history.pushState(null, "", permalink(name, id));
   if (!isThere || id) dispatchEvent(new HashChangeEvent("hashchange"));
   store.changed("chosen");

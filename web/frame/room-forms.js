@@ -36,10 +36,10 @@ export function mountTopic({ store, chat, notice, find }) {
 const TITLE = {
   name: "text",
   label: t("What is this room called?"),
-  hint: t("Links and programs keep using its name. Leave this empty to show the name."),
+  hint: t("Its name and former titles go on working in links and programs. Leave this empty to show the name."),
   optional: true,
   maxlength: 80,
-  codes: /^title_/,
+  codes: /title/,
 };
 
 export function mountTitle({ store, chat, notice, find }) {

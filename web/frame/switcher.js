@@ -11,7 +11,7 @@ import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
-import { asCommand, chipText, termOf, unfinishedFilter } from "./chips.js";
+import { asCommand, chipText, nothingFound, termOf, unfinishedFilter } from "./chips.js";
 import { firstGroups, personOption, roomOptions } from "./found.js";
 import { messageOption } from "./found-message.js";
 import { pageOptions } from "./found-pages.js";
@@ -143,15 +143,13 @@ export class Switcher {
 
   get #status() {
     const { busy, problem, results } = this.#finder;
-    const { typed, isRoom, offers } = this.#unfinished ?? {};
+    const { isRoom, offers } = this.#unfinished ?? {};
     if (offers?.length && !results.length) return isRoom ? t("Choose a room.") : t("Choose a person.");
     if (busy || problem) return busy ? t("Searching…") : problem;
     if (results.length) return resultCount(this.#finder);
     if (this.#options.length) return "";
-    if (typed && isRoom) return t("Nothing found. No room is called “{name}”.", { name: typed });
-    if (typed && people.size) return t("Nothing found. Nobody is called “{name}”.", { name: typed });
     if (this.#text.trim() === MENTIONS) return t("Nobody has mentioned you yet.");
-    return t("Nothing found.");
+    return nothingFound(this.#app.store, this.#text);
   }
 
   #chipOption({ chip, rest }) {

@@ -8,6 +8,8 @@ import { excerpt } from "../text/excerpt.js";
 import { isolated, language, sentences, t, tc } from "../text/i18n.js";
 import { byName } from "../text/names.js";
 import { ENGLISH_EXAMPLES, parseReminder, splitRoom } from "../text/reminder.js";
+import { roomCalled } from "../text/room-addresses.js";
+import { roomTags } from "../text/room-names.js";
 import { loadGrammar } from "../text/time-tables/index.js";
 import { inMinutes, quickTimes } from "../text/times.js";
 import { whenText } from "../text/when-text.js";
@@ -89,7 +91,10 @@ export function remindOfNote(app, typed, done) {
     done?.();
     return app.store.changed("show-scheduled");
   }
-  const { room, rest } = splitRoom(typed, roomChoices(app, app.store.room), app.store.room, grammar);
+  const choices = roomChoices(app, app.store.room);
+  const [tag] = roomTags(typed, app.store.rooms);
+  const tagged = tag && choices.find(([name]) => name === roomCalled(app.store.rooms, tag.name));
+  const { room, rest } = splitRoom(typed, tagged ? [...choices, [tagged[0], tag.name]] : choices, app.store.room, grammar);
   remindRoom(app, room, rest, done);
 }
 

@@ -7,7 +7,8 @@ if ("toSorted" in Array.prototype) {
   try {
     // Read the room from the address as route.js does. A wrong guess costs only time.
     const [room, id] = location.hash.replace(/^#\/?/, "").split("/");
-    if (room || !id) query.set("room", decodeURIComponent(room) || JSON.parse(localStorage.getItem(`${prefix}room`) ?? '"general"'));
+    const name = history.state?.titled?.[1] ?? decodeURIComponent(room);
+    if (room || !id) query.set("room", name || JSON.parse(localStorage.getItem(`${prefix}room`) ?? '"general"'));
     if (/^\d{1,16}$/.test(id)) query.set("around", id);
   } catch {
     // Storage is blocked, or the address is malformed.

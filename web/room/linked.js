@@ -9,6 +9,7 @@ import { blocks } from "../text/markdown.js";
 import { authorAvatar } from "../ui/avatar.js";
 import { assistantTag, botTag } from "../ui/bot-tag.js";
 import { briefText, permalink } from "../ui/element.js";
+import { roomCalled } from "../text/room-addresses.js";
 import { guestTag } from "../ui/guest-tag.js";
 import { authorView } from "../ui/person-name.js";
 import { html, memo } from "../ui/render.js";
@@ -42,7 +43,8 @@ export function linksOf(message) {
 
 /** Those of them that can be shown now. @param {any} message @param {import("../app.js").App} app @returns {Quote[]} */
 export function quotesOf(message, { store, linked }) {
-  return linksOf(message).flatMap((link) => {
+  return linksOf(message).flatMap((typed) => {
+    const link = { ...typed, room: roomCalled(store.rooms, typed.room) ?? typed.room };
     const quoted = linked.get(link);
     if (!quoted) return [];
     const where = (roomOf(store, link.room).direct ? "" : "#") + titleOf(store, link.room);

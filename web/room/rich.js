@@ -13,6 +13,7 @@ import { people, shownName } from "../state/people.js";
 import { blocks, childrenOf, isLong, parsed } from "../text/markdown.js";
 import { GROUPS, markMentions } from "../text/mentions.js";
 import { withoutRepeatedNames } from "../text/repeated-name.js";
+import { roomCalled } from "../text/room-addresses.js";
 import { roomTags } from "../text/room-names.js";
 import { element, permalink } from "../ui/element.js";
 import { AWAY, linkElement } from "./links.js";
@@ -36,7 +37,7 @@ function appendWithLinks(parent, text, { rooms, isLabel }) {
   let end = 0;
   for (const { at, text: typed, name, href } of [...(isLabel ? [] : addressesIn(text)), ...tags, ...teamEmojiIn(text)].sort((a, b) => a.at - b.at)) {
     if (at < end) continue;
-    const attributes = name ? { className: "room-link", href: permalink(name) } : { href, ...AWAY };
+    const attributes = name ? { className: "room-link", href: permalink(roomCalled(rooms, name)) } : { href, ...AWAY };
     parent.append(text.slice(end, at), name || href ? element("a", attributes, typed) : emojiPicture(typed));
     end = at + typed.length;
   }

@@ -8,6 +8,7 @@ import { isolated, t, tn } from "../text/i18n.js";
 import { parsed } from "../text/markdown.js";
 import { GROUPS, markMentions } from "../text/mentions.js";
 import { lookalikeKey } from "../text/names.js";
+import { presentAddress } from "../text/room-addresses.js";
 import { isTaggable } from "../text/room-names.js";
 import { allEmoji, findEmoji, toned } from "./emoji.js";
 import { isTeamEmoji } from "./team-emoji.js";
@@ -66,15 +67,16 @@ function personOption(user) {
 
 // Returns [{ text, name, sign }] for the rooms that begin so, the shortest first.
 export function suggestRooms(query, rooms) {
-  const fits = (name, title = "") => roomRank(name, query) <= 1 || roomRank(title, query) <= 2;
+  const fits = (name, title = "") => roomRank(name, query) <= 1 || roomRank(title, query) <= 2 || roomRank(title, query.replaceAll("-", " ")) <= 2;
+  const tagOf = (name) => [presentAddress(rooms, name), name].find(isTaggable);
   return [...rooms]
-    .filter(([name, { direct, title }]) => !direct && fits(name, title) && isTaggable(name))
+    .filter(([name, { direct, title, aliases = [] }]) => !direct && [title, ...aliases].some((each) => fits(name, each)) && tagOf(name))
     .sort(([a], [b]) => a.length - b.length)
     .slice(0, SHOWN_MAX)
     .map(([name, { role, title }]) => ({
-      text: `#${name}`,
+      text: `#${tagOf(name)}`,
       sign: role ? "lock" : "hash",
-      ...(title ? { name: title, note: `#${name}` } : { name }),
+      ...(title ? { name: title, note: `#${tagOf(name)}` } : { name }),
     }));
 }
 

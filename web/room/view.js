@@ -457,7 +457,7 @@ export class RoomView {
   #onRooms() {
     const { size } = this.#store.rooms;
     const { archived = false, retention = null } = this.#store.rooms.get(this.#timeline.room) ?? {};
-    const settings = JSON.stringify([archived, retention, mayCurate(this.#store, this.#timeline.room)]);
+    const settings = JSON.stringify([archived, retention, this.#store.titleChanges, mayCurate(this.#store, this.#timeline.room)]);
     if (!this.#rows.length || this.#unseen.next || this.#timeline.below || size !== this.#roomCount || settings !== this.#settings) this.#drawSoon();
     [this.#roomCount, this.#settings] = [size, settings];
   }

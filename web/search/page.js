@@ -1,6 +1,6 @@
 // The search page. It keeps its results and its place while one of them is read in its room.
 
-import { asCommand } from "../frame/chips.js";
+import { asCommand, nothingFound } from "../frame/chips.js";
 import { resultCount, SEARCH_HELP, suggestionView } from "../frame/found-text.js";
 import { Finder } from "../state/finder.js";
 import { followChanges } from "../state/found-changes.js";
@@ -133,7 +133,7 @@ export class SearchPage {
     const { results, busy, problem, next } = this.#finder;
     if (this.#isChoosing) return t("Choose a filter.");
     if (busy || problem) return busy ? t("Searching…") : problem;
-    if (!results.length) return textOf(this.#query).trim() && (next ? t("Nothing found so far.") : t("Nothing found."));
+    if (!results.length) return textOf(this.#query).trim() && (next ? t("Nothing found so far.") : nothingFound(this.#app.store, textOf(this.#query)));
     return resultCount(this.#finder);
   }
 

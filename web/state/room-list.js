@@ -196,7 +196,7 @@ export class RoomList {
     room.role = Role ?? "";
     if (!room.isTopicLive) room.topic = listed.Topic ?? "";
     if (!room.isNoteLive) room.noteVersion = listed.NoteVersion;
-    if (!room.areSettingsLive) takeSettings(this.#store, Name, listed);
+    if (!room.areSettingsLive) takeSettings(this.#store, Name, listed, listed.Aliases);
     if (!room.areTasksLive) room.openTasks = listed.OpenTasks ?? 0;
     Object.assign(room, { isNotes: Boolean(listed.Notes), isNew: Boolean(listed.New), isInvited: Boolean(listed.Invited) });
     room.external = Boolean(listed.External);

@@ -1,18 +1,20 @@
 // The rooms' titles, archives and announcements, and which rooms are new. Does not know the document.
 
 import { lookalikeKey } from "../text/names.js";
+import { setAliases } from "../text/room-addresses.js";
 import { people } from "./people.js";
 import { read, write } from "./storage.js";
 
 /** @typedef {import("./store.js").Store} Store */
 /** @typedef {Partial<import("../protocol.js").RoomSettings>} Settings */
 
-/** @param {Store} store @param {string} name @param {Settings} settings */
-export function takeSettings(store, name, settings) {
+/** @param {Store} store @param {string} name @param {Settings} settings @param {string[]} aliases */
+export function takeSettings(store, name, settings, aliases = []) {
   const { Title = "", Archived = false } = settings;
   const room = store.noteRoom(name);
-  if (room.title !== Title) store.titleChanges += 1;
+  if (room.title !== Title || (room.aliases?.length ?? 0) !== aliases.length) store.titleChanges += 1;
   Object.assign(room, { title: Title, archived: Archived, settings });
+  setAliases(store.rooms, name, aliases);
 }
 
 /**
@@ -22,7 +24,7 @@ export function takeSettings(store, name, settings) {
 export function followSettings(store, chat) {
   chat.onFrame("settings", "Settings", (frame) => {
     if (!("RoomName" in frame) || !store.rooms.has(frame.RoomName)) return;
-    takeSettings(store, frame.RoomName, frame.Settings);
+    takeSettings(store, frame.RoomName, frame.Settings, frame.Aliases);
     store.rooms.get(frame.RoomName).areSettingsLive = true;
     store.changed("rooms");
   });

@@ -1,5 +1,6 @@
 // Applies the user's actions and the server's events to the store. Does not know the document.
 
+import { roomCalled } from "../text/room-addresses.js";
 import { whenWhole } from "./whole-message.js";
 import { coalesced } from "./coalesce.js";
 import { Conversation } from "./conversation.js";
@@ -104,8 +105,8 @@ export class Session {
   // The room as the list would have it now, or undefined if the cluster keeps no record of it.
   recordOf(name) {
     const record = this.#unread.recordOf(name);
-    const { lastID, readID, unread, mentions, topic, title, archived } = this.#store.rooms.get(name) ?? {};
-    return record && { ...record, LastID: lastID, ReadID: readID, Unread: unread, Mentions: mentions, Topic: topic, Title: title, Archived: archived };
+    const { lastID, readID, unread, mentions, topic, title, aliases, archived } = this.#store.rooms.get(name) ?? {};
+    return record && { ...record, LastID: lastID, ReadID: readID, Unread: unread, Mentions: mentions, Topic: topic, Title: title, Aliases: aliases, Archived: archived };
   }
 
   // The stream brings these rooms only after this index.
@@ -174,7 +175,7 @@ export class Session {
   async named(text) {
     const name = cleanName(text);
     await this.#list.find(name);
-    return resolveName(this.#store.rooms.keys(), text) ?? name;
+    return roomCalled(this.#store.rooms, text) ?? roomCalled(this.#store.rooms, name) ?? resolveName(this.#store.rooms.keys(), text) ?? name;
   }
 
   // A link may spell a room's name in another way. The topic "resolved" names the existing room.

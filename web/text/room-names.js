@@ -1,5 +1,7 @@
 // Finds "#room" in a text. A name may have spaces and punctuation between its words.
 
+import { roomCalled } from "./room-addresses.js";
+
 const LETTERS = String.raw`[\p{L}\p{M}\p{N}_]`;
 const WORD = `${LETTERS}+(?:[.-]+${LETTERS}+)*`;
 const WORDS_MAX = 8;
@@ -20,12 +22,12 @@ const tags = (text) =>
     names: [...rest.matchAll(WORDS)].map((word) => rest.slice(0, word.index + word[0].length)).reverse(),
   }));
 
-// [{ at, name }] for the longest names that are in `rooms`.
+// [{ at, name }] for the longest names or titles that `rooms` have.
 export const roomTags = (text, rooms) =>
-  tags(text).map(({ at, names }) => ({ at, name: names.find((name) => rooms.has(name)) })).filter(({ name }) => name);
+  tags(text).map(({ at, names }) => ({ at, name: names.find((name) => roomCalled(rooms, name)) })).filter(({ name }) => name);
 
 // Changes when a room that the message names comes or goes. Cheap enough for every row of every frame.
 export function linkCount(message, rooms) {
   if (!taggedNames.has(message)) taggedNames.set(message, tags(message.Message).flatMap(({ names }) => names));
-  return taggedNames.get(message).filter((name) => rooms.has(name)).length;
+  return taggedNames.get(message).filter((name) => roomCalled(rooms, name)).length;
 }

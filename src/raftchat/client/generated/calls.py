@@ -36,6 +36,7 @@ from raftchat.client.generated.answers import (
     MailSettings,
     MailedLinks,
     MemberRights,
+    Merged,
     Message,
     MissingPeople,
     MovedMessage,
@@ -71,6 +72,7 @@ class PlainCalls(AddressCalls):
         `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only its owners and
         administrators add an external person, who can then read the room's whole history.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account's name, in any case.
         """
         await self._call("PUT", f"/rooms/{_segment(room)}/people/{_segment(user)}")
@@ -94,6 +96,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `text`: Markdown. It may be empty. All pieces together have the limits of a message.
         - `end`: This piece is the last, and ends the message.
@@ -279,6 +282,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `closed`: `false` reopens the poll.
         """
@@ -331,6 +335,7 @@ class PlainCalls(AddressCalls):
         same `webhook-id`, after 1 s to 300 s; later messages wait. 410, or 1,000 failures, stop the hook. Deleted
         messages are not sent. All hooks together send at most 100 requests a second.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `label`: At most 255 bytes of UTF-8, without control or invisible characters.
         - `target`: The receiver's URL. Missing: an incoming hook.
         - `word`: Outgoing: send only messages that begin with it, in any case.
@@ -414,6 +419,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)
@@ -432,6 +438,8 @@ class PlainCalls(AddressCalls):
         """Remove a hook. `DELETE /rooms/{room}/hooks/{id}`
 
         For its creator, the room's owners and administrators.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         await self._call("DELETE", f"/rooms/{_segment(room)}/hooks/{int(hook_id)}")
 
@@ -443,6 +451,7 @@ class PlainCalls(AddressCalls):
         name of a private room stays private: posts are refused until somebody creates the room again, or an
         administrator makes it public.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `dry_run`: `true`: change nothing, and show what would be removed now. Owners see only what their room's
         policy removes.
         """
@@ -610,6 +619,17 @@ class PlainCalls(AddressCalls):
         _answer = await self._call("GET", "/team/former-domains")
         return [each for each in _answer]
 
+    async def free_title(self, room: str, title: str) -> None:
+        """Free a former title of a room. `DELETE /rooms/{room}/aliases/{title}`
+
+        For the room's owners, and administrators who can read it. Links and programs that use this title no
+        longer reach the room, and any room can take it. 204 also if it is none of the room's `Aliases`.
+
+        - `room`: Its name, or one of its `Aliases`.
+        - `title`: In any letter case. Write `-` for a `/`.
+        """
+        await self._call("DELETE", f"/rooms/{_segment(room)}/aliases/{_segment(title)}")
+
     async def hand_over(self, user: str, to: str) -> Holdings:
         """Hand over what an account alone looks after. `POST /users/{user}/handover`
 
@@ -678,6 +698,8 @@ class PlainCalls(AddressCalls):
         """A room's hooks, with their last deliveries or requests. `GET /rooms/{room}/hooks`
 
         For accounts that see the room, and for administrators who would if it were not in the trash.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/hooks")
         return tuple([Hook.from_json(each) for each in _answer])
@@ -725,6 +747,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `done_id`: The ID of the last message that is done. A lower one undoes the mark.
         """
         room = await self.resolve_room(room)
@@ -740,6 +763,7 @@ class PlainCalls(AddressCalls):
 
         An account that is not in the room: 404 `not_a_member`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account's name, in any case.
         """
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/members/{_segment(user)}")
@@ -758,15 +782,48 @@ class PlainCalls(AddressCalls):
 
         For its members and for administrators. For others there is no such room. Administrators can also do this
         while the room is in the trash.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/members")
         return tuple([RoomMember.from_json(each) for each in _answer])
+
+    async def merge_room(
+        self,
+        room: str,
+        into: str,
+        *,
+        dry_run: bool | None = None,
+        show_to_more: bool | None = None,
+    ) -> Merged:
+        """Merge a room into another. `POST /rooms/{room}/merge`
+
+        For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots
+        join the other room, with their stars and sections. Its hooks move, and so does its place among the
+        default rooms. It keeps its messages, name and titles, and is archived with a line that leads on. If more
+        people would read something private, it needs `ShowToMore` (409 `merge_shows_more`). After an
+        interruption, repeat the request.
+
+        - `room`: Its name, or one of its `Aliases`.
+        - `into`: The room that remains.
+        - `dry_run`: `true`: change nothing.
+        - `show_to_more`: Merge although there are `NewReaders`.
+        """
+        _answer = await self._call(
+            "POST",
+            f"/rooms/{_segment(room)}/merge",
+            query={"dry_run": dry_run},
+            body={"Into": into, "ShowToMore": show_to_more},
+            idempotent=False,
+        )
+        return Merged.from_json(_answer)
 
     async def message(self, room: str, message_id: int) -> Message:
         """One message. `GET /rooms/{room}/messages/{id}`
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)
@@ -780,6 +837,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `time`: The time to look for, with its offset from UTC.
         """
         room = await self.resolve_room(room)
@@ -795,6 +853,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)
@@ -820,6 +879,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `to_room`: The room to move it to. The default is its own.
         - `reply_to`: A message in that room, whose thread it joins. Without it, it becomes a first message.
@@ -848,6 +908,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)
@@ -883,6 +944,8 @@ class PlainCalls(AddressCalls):
         """The note of a room. `GET /rooms/{room}/note`
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/note")
@@ -931,6 +994,8 @@ class PlainCalls(AddressCalls):
         """The pinned messages of a room, oldest first. `GET /rooms/{room}/pins`
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/pins")
@@ -943,6 +1008,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account that sees it. It must be able to read the room.
         - `text`: Markdown, with the limits of a message.
         - `thread`: A message of the thread in which it should appear.
@@ -988,6 +1054,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)
@@ -1031,6 +1098,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)
@@ -1059,6 +1127,7 @@ class PlainCalls(AddressCalls):
         owner. Within a second, all nodes stop showing the room to the former member. Administrators can also do
         this while the room is in the trash.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account's name, in any case.
         """
         await self._call("DELETE", f"/rooms/{_segment(room)}/members/{_segment(user)}")
@@ -1091,6 +1160,7 @@ class PlainCalls(AddressCalls):
         For administrators, also while the room is in the trash. Its owners may remove an external person. Other
         people leave by themselves (409 `not_external`).
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account's name, in any case.
         """
         await self._call("DELETE", f"/rooms/{_segment(room)}/people/{_segment(user)}")
@@ -1102,6 +1172,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)
@@ -1184,6 +1255,8 @@ class PlainCalls(AddressCalls):
 
         For administrators. It has its messages, members, settings and hooks again. 204 also if the room exists
         outside the trash.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         await self._call("POST", f"/rooms/{_segment(room)}/restore")
 
@@ -1191,6 +1264,8 @@ class PlainCalls(AddressCalls):
         """Retry a failing or stopped hook now. `POST /rooms/{room}/hooks/{id}/retry`
 
         For its creator, the room's owners and administrators.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         await self._call("POST", f"/rooms/{_segment(room)}/hooks/{int(hook_id)}/retry")
 
@@ -1221,13 +1296,18 @@ class PlainCalls(AddressCalls):
         may not post there.
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/reminders")
         return [RoomReminder.from_json(each) for each in _answer]
 
     async def room_settings(self, room: str) -> RoomSettings:
-        """A room's settings, such as its title. `GET /rooms/{room}/settings`"""
+        """A room's settings, such as its title. `GET /rooms/{room}/settings`
+
+        - `room`: Its name, or one of its `Aliases`.
+        """
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/settings")
         return RoomSettings.from_json({"RoomName": room} | _answer)
 
@@ -1247,6 +1327,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `command`: The command's name with its slash, such as `/deploy`.
         - `text`: What was typed after it. It has the limits of a message, but may be empty.
         - `thread`: A message of the thread in which the bot's answers should appear.
@@ -1269,6 +1350,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `remind_at`: Then a direct message reminds you of it. Such as `2030-12-01T09:00:00Z`. Without an offset,
         it is in the account's `TimeZone`; there, an hour that daylight saving skips counts as the next, and one
@@ -1285,6 +1367,8 @@ class PlainCalls(AddressCalls):
         """Which messages of a room the account has saved. `GET /me/saved/{room}`
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/me/saved/{_segment(room)}")
@@ -1409,6 +1493,7 @@ class PlainCalls(AddressCalls):
 
         For its creator, the room's owners and administrators.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `urgent_for`: Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose
         `severity` is `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
         """
@@ -1533,6 +1618,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `back`: `true`: accept a `ReadID` below the stored one, which marks messages as unread.
         - `joined`: Members of a private room have always joined it.
         - `notify`: Which messages cause a notification. A room that is set to `Notify` of `/me/settings` follows
@@ -1561,6 +1647,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `text`: The new Markdown, at most 16,384 bytes of UTF-8. Empty: no note.
         - `base`: The `Text` that you read and then changed. What others have changed since is kept.
         - `overwrite`: `true`, in place of `Base`: replace the note, whatever it says now.
@@ -1620,7 +1707,9 @@ class PlainCalls(AddressCalls):
         on, no node takes a post that the settings forbid. A direct room has no settings (403 `room_direct`). They
         end with their room, or when a private room becomes public.
 
-        - `title`: Shown instead of the name, which stays the room's address. Empty: none.
+        - `room`: Its name, or one of its `Aliases`.
+        - `title`: Shown instead of the name. It then works wherever the name does, and so do former titles.
+        Empty: none.
         - `archived`: The room is read and searched, and its messages can be deleted. Posts, edits, reactions,
         pins and topics get 403 `room_archived`.
         - `announcements`: Only owners, administrators and their hooks can post (403 `announcements_only`). All
@@ -1718,6 +1807,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `state`: A new task is `open`.
         - `assignee`: An account that can read the room. null or empty: nobody. An empty text is sent as null.
@@ -1769,6 +1859,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `back`: `true`: follow the replies above `ReadID`, and mark them as unread.
         - `following`: Following begins with the next reply.
@@ -1797,6 +1888,7 @@ class PlainCalls(AddressCalls):
         For every account that may post there. The topic ends with its room, or when a private room becomes
         public.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `text`: One line of at most 1,000 bytes of UTF-8. Empty: none.
         """
         await self._call("PUT", f"/rooms/{_segment(room)}/topic", body={"Topic": text})
@@ -1845,6 +1937,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `text`: Markdown. It may be empty. All pieces together have the limits of a message.
         - `reply_to`: An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes.
         - `require_thread`: Refuses a `ReplyTo` that is 0, empty or false. One whose message is gone is always
@@ -1868,6 +1961,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `key`: after `Unknown`, repeat the call with that error's `key`, and it takes effect once.
         """
         room = await self.resolve_room(room)
@@ -1892,6 +1986,8 @@ class PlainCalls(AddressCalls):
         keeps it with the `Error` `stopped`. Your own is deleted.
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         room = await self.resolve_room(room)
         await self._call("DELETE", f"/rooms/{_segment(room)}/reminders/{int(id)}", idempotent=False)
@@ -1945,7 +2041,10 @@ class PlainCalls(AddressCalls):
         return _result
 
     async def topic(self, room: str) -> str:
-        """The topic of a room. `GET /rooms/{room}/topic`"""
+        """The topic of a room. `GET /rooms/{room}/topic`
+
+        - `room`: Its name, or one of its `Aliases`.
+        """
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/topic")
         _result: str = _answer["Topic"]
         return _result
@@ -1974,6 +2073,8 @@ class PlainCalls(AddressCalls):
         For administrators. Owners may delete their private room, too. For 7 days, the room is hidden from
         everybody, and posts to its name get 403 `room_in_trash`. Retention still applies to it. Then it is
         removed as by `DELETE /rooms/{room}`, which also removes it from the trash at once. Not for direct rooms.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         await self._call("POST", f"/rooms/{_segment(room)}/trash")
 
@@ -1983,6 +2084,8 @@ class PlainCalls(AddressCalls):
         For accounts. The request is ignored within 3 s of your last one, and if you cannot see such a room.
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         room = await self.resolve_room(room)
         await self._call("POST", f"/rooms/{_segment(room)}/typing")
@@ -2005,6 +2108,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)
@@ -2017,6 +2121,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)
@@ -2030,6 +2135,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         room = await self.resolve_room(room)

@@ -31,6 +31,7 @@ from raftchat.client.generated.answers import (
     MailSettings,
     MailedLinks,
     MemberRights,
+    Merged,
     Message,
     MissingPeople,
     MovedMessage,
@@ -68,6 +69,7 @@ class SyncPlainCalls:
         `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only its owners and
         administrators add an external person, who can then read the room's whole history.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account's name, in any case.
         """
         return self._loop.run(lambda: self._client.add_person(room=room, user=user))
@@ -91,6 +93,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `text`: Markdown. It may be empty. All pieces together have the limits of a message.
         - `end`: This piece is the last, and ends the message.
@@ -254,6 +257,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `closed`: `false` reopens the poll.
         """
@@ -299,6 +303,7 @@ class SyncPlainCalls:
         same `webhook-id`, after 1 s to 300 s; later messages wait. 410, or 1,000 failures, stop the hook. Deleted
         messages are not sent. All hooks together send at most 100 requests a second.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `label`: At most 255 bytes of UTF-8, without control or invisible characters.
         - `target`: The receiver's URL. Missing: an incoming hook.
         - `word`: Outgoing: send only messages that begin with it, in any case.
@@ -372,6 +377,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.delete(room=room, message_id=message_id))
@@ -389,6 +395,8 @@ class SyncPlainCalls:
         """Remove a hook. `DELETE /rooms/{room}/hooks/{id}`
 
         For its creator, the room's owners and administrators.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.delete_hook(room=room, hook_id=hook_id))
 
@@ -400,6 +408,7 @@ class SyncPlainCalls:
         name of a private room stays private: posts are refused until somebody creates the room again, or an
         administrator makes it public.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `dry_run`: `true`: change nothing, and show what would be removed now. Owners see only what their room's
         policy removes.
         """
@@ -557,6 +566,17 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.former_domains())
 
+    def free_title(self, room: str, title: str) -> None:
+        """Free a former title of a room. `DELETE /rooms/{room}/aliases/{title}`
+
+        For the room's owners, and administrators who can read it. Links and programs that use this title no
+        longer reach the room, and any room can take it. 204 also if it is none of the room's `Aliases`.
+
+        - `room`: Its name, or one of its `Aliases`.
+        - `title`: In any letter case. Write `-` for a `/`.
+        """
+        return self._loop.run(lambda: self._client.free_title(room=room, title=title))
+
     def hand_over(self, user: str, to: str) -> Holdings:
         """Hand over what an account alone looks after. `POST /users/{user}/handover`
 
@@ -617,6 +637,8 @@ class SyncPlainCalls:
         """A room's hooks, with their last deliveries or requests. `GET /rooms/{room}/hooks`
 
         For accounts that see the room, and for administrators who would if it were not in the trash.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.list_hooks(room=room))
 
@@ -656,6 +678,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `done_id`: The ID of the last message that is done. A lower one undoes the mark.
         """
         return self._loop.run(lambda: self._client.mark_done(room=room, done_id=done_id))
@@ -669,6 +692,7 @@ class SyncPlainCalls:
 
         An account that is not in the room: 404 `not_a_member`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account's name, in any case.
         """
         return self._loop.run(lambda: self._client.member(room=room, user=user))
@@ -685,14 +709,45 @@ class SyncPlainCalls:
 
         For its members and for administrators. For others there is no such room. Administrators can also do this
         while the room is in the trash.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.members(room=room))
+
+    def merge_room(
+        self,
+        room: str,
+        into: str,
+        *,
+        dry_run: bool | None = None,
+        show_to_more: bool | None = None,
+    ) -> Merged:
+        """Merge a room into another. `POST /rooms/{room}/merge`
+
+        For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots
+        join the other room, with their stars and sections. Its hooks move, and so does its place among the
+        default rooms. It keeps its messages, name and titles, and is archived with a line that leads on. If more
+        people would read something private, it needs `ShowToMore` (409 `merge_shows_more`). After an
+        interruption, repeat the request.
+
+        - `room`: Its name, or one of its `Aliases`.
+        - `into`: The room that remains.
+        - `dry_run`: `true`: change nothing.
+        - `show_to_more`: Merge although there are `NewReaders`.
+        """
+        return self._loop.run(lambda: self._client.merge_room(
+            room=room,
+            into=into,
+            dry_run=dry_run,
+            show_to_more=show_to_more,
+        ))
 
     def message(self, room: str, message_id: int) -> Message:
         """One message. `GET /rooms/{room}/messages/{id}`
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.message(room=room, message_id=message_id))
@@ -704,6 +759,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `time`: The time to look for, with its offset from UTC.
         """
         return self._loop.run(lambda: self._client.message_at(room=room, time=time))
@@ -716,6 +772,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.missing(room=room, message_id=message_id))
@@ -739,6 +796,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `to_room`: The room to move it to. The default is its own.
         - `reply_to`: A message in that room, whose thread it joins. Without it, it becomes a first message.
@@ -767,6 +825,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.moved(room=room, message_id=message_id))
@@ -796,6 +855,8 @@ class SyncPlainCalls:
         """The note of a room. `GET /rooms/{room}/note`
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.note(room=room))
 
@@ -840,6 +901,8 @@ class SyncPlainCalls:
         """The pinned messages of a room, oldest first. `GET /rooms/{room}/pins`
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.pins(room=room))
 
@@ -850,6 +913,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account that sees it. It must be able to read the room.
         - `text`: Markdown, with the limits of a message.
         - `thread`: A message of the thread in which it should appear.
@@ -887,6 +951,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.remind_missing(room=room, message_id=message_id))
@@ -927,6 +992,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.remove_link_preview(room=room, message_id=message_id))
@@ -953,6 +1019,7 @@ class SyncPlainCalls:
         owner. Within a second, all nodes stop showing the room to the former member. Administrators can also do
         this while the room is in the trash.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account's name, in any case.
         """
         return self._loop.run(lambda: self._client.remove_member(room=room, user=user))
@@ -985,6 +1052,7 @@ class SyncPlainCalls:
         For administrators, also while the room is in the trash. Its owners may remove an external person. Other
         people leave by themselves (409 `not_external`).
 
+        - `room`: Its name, or one of its `Aliases`.
         - `user`: The account's name, in any case.
         """
         return self._loop.run(lambda: self._client.remove_person(room=room, user=user))
@@ -996,6 +1064,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.remove_task(room=room, message_id=message_id))
@@ -1074,6 +1143,8 @@ class SyncPlainCalls:
 
         For administrators. It has its messages, members, settings and hooks again. 204 also if the room exists
         outside the trash.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.restore_room(room=room))
 
@@ -1081,6 +1152,8 @@ class SyncPlainCalls:
         """Retry a failing or stopped hook now. `POST /rooms/{room}/hooks/{id}/retry`
 
         For its creator, the room's owners and administrators.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.retry_hook(room=room, hook_id=hook_id))
 
@@ -1111,11 +1184,16 @@ class SyncPlainCalls:
         may not post there.
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.room_reminders(room=room))
 
     def room_settings(self, room: str) -> RoomSettings:
-        """A room's settings, such as its title. `GET /rooms/{room}/settings`"""
+        """A room's settings, such as its title. `GET /rooms/{room}/settings`
+
+        - `room`: Its name, or one of its `Aliases`.
+        """
         return self._loop.run(lambda: self._client.room_settings(room=room))
 
     def run_command(
@@ -1134,6 +1212,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `command`: The command's name with its slash, such as `/deploy`.
         - `text`: What was typed after it. It has the limits of a message, but may be empty.
         - `thread`: A message of the thread in which the bot's answers should appear.
@@ -1156,6 +1235,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `remind_at`: Then a direct message reminds you of it. Such as `2030-12-01T09:00:00Z`. Without an offset,
         it is in the account's `TimeZone`; there, an hour that daylight saving skips counts as the next, and one
@@ -1167,6 +1247,8 @@ class SyncPlainCalls:
         """Which messages of a room the account has saved. `GET /me/saved/{room}`
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.saved_in(room=room))
 
@@ -1281,6 +1363,7 @@ class SyncPlainCalls:
 
         For its creator, the room's owners and administrators.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `urgent_for`: Incoming: a group of at most 10 people. A firing alert of Alertmanager or Grafana whose
         `severity` is `critical` or `page` is an urgent message for them, at most once in 4 hours. Empty: none.
         """
@@ -1397,6 +1480,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `back`: `true`: accept a `ReadID` below the stored one, which marks messages as unread.
         - `joined`: Members of a private room have always joined it.
         - `notify`: Which messages cause a notification. A room that is set to `Notify` of `/me/settings` follows
@@ -1426,6 +1510,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `text`: The new Markdown, at most 16,384 bytes of UTF-8. Empty: no note.
         - `base`: The `Text` that you read and then changed. What others have changed since is kept.
         - `overwrite`: `true`, in place of `Base`: replace the note, whatever it says now.
@@ -1478,7 +1563,9 @@ class SyncPlainCalls:
         on, no node takes a post that the settings forbid. A direct room has no settings (403 `room_direct`). They
         end with their room, or when a private room becomes public.
 
-        - `title`: Shown instead of the name, which stays the room's address. Empty: none.
+        - `room`: Its name, or one of its `Aliases`.
+        - `title`: Shown instead of the name. It then works wherever the name does, and so do former titles.
+        Empty: none.
         - `archived`: The room is read and searched, and its messages can be deleted. Posts, edits, reactions,
         pins and topics get 403 `room_archived`.
         - `announcements`: Only owners, administrators and their hooks can post (403 `announcements_only`). All
@@ -1567,6 +1654,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `state`: A new task is `open`.
         - `assignee`: An account that can read the room. null or empty: nobody. An empty text is sent as null.
@@ -1616,6 +1704,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         - `back`: `true`: follow the replies above `ReadID`, and mark them as unread.
         - `following`: Following begins with the next reply.
@@ -1643,6 +1732,7 @@ class SyncPlainCalls:
         For every account that may post there. The topic ends with its room, or when a private room becomes
         public.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `text`: One line of at most 1,000 bytes of UTF-8. Empty: none.
         """
         return self._loop.run(lambda: self._client.set_topic(room=room, text=text))
@@ -1689,6 +1779,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `text`: Markdown. It may be empty. All pieces together have the limits of a message.
         - `reply_to`: An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes.
         - `require_thread`: Refuses a `ReplyTo` that is 0, empty or false. One whose message is gone is always
@@ -1711,6 +1802,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `key`: after `Unknown`, repeat the call with that error's `key`, and it takes effect once.
         """
         return self._loop.run(lambda: self._client.start_call(room=room, key=key))
@@ -1730,6 +1822,8 @@ class SyncPlainCalls:
         keeps it with the `Error` `stopped`. Your own is deleted.
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.stop_room_reminder(room=room, id=id))
 
@@ -1777,7 +1871,10 @@ class SyncPlainCalls:
         return self._loop.run(lambda: self._client.test_mail(to=to))
 
     def topic(self, room: str) -> str:
-        """The topic of a room. `GET /rooms/{room}/topic`"""
+        """The topic of a room. `GET /rooms/{room}/topic`
+
+        - `room`: Its name, or one of its `Aliases`.
+        """
         return self._loop.run(lambda: self._client.topic(room=room))
 
     def transfer_leadership(self, to: int | None = None) -> None:
@@ -1803,6 +1900,8 @@ class SyncPlainCalls:
         For administrators. Owners may delete their private room, too. For 7 days, the room is hidden from
         everybody, and posts to its name get 403 `room_in_trash`. Retention still applies to it. Then it is
         removed as by `DELETE /rooms/{room}`, which also removes it from the trash at once. Not for direct rooms.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.trash_room(room=room))
 
@@ -1812,6 +1911,8 @@ class SyncPlainCalls:
         For accounts. The request is ignored within 3 s of your last one, and if you cannot see such a room.
 
         `room` may be an address, such as `@bob` or `#general`.
+
+        - `room`: Its name, or one of its `Aliases`.
         """
         return self._loop.run(lambda: self._client.typing(room=room))
 
@@ -1833,6 +1934,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.unpin(room=room, message_id=message_id))
@@ -1844,6 +1946,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.unsave(room=room, message_id=message_id))
@@ -1856,6 +1959,7 @@ class SyncPlainCalls:
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.urgent_addressees(room=room, message_id=message_id))
