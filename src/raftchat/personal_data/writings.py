@@ -58,7 +58,7 @@ def _live_message(subject: Subject, id: int) -> tuple[bytes, Row]:
         fields = orjson.loads(render_edited(reader, id, change))
     else:
         fields = {"ID": id, "PostedAt": time_text(posts[0].time_ms), **orjson.loads(b"{%b}" % posts[0].value)}
-    return posts[0].key, with_present_names(state, posts[0].key, id, fields)
+    return posts[0].key, with_present_names(state, id, fields)
 
 
 def scheduled(subject: Subject) -> Rows:

@@ -136,7 +136,8 @@ def written_by(names: Iterable[str], first_id: int) -> Query:
 def naming_any(account: Account, names: Sequence[str], words: Sequence[str] = ()) -> Query:
     """Return a query for messages, newer than the account, with one of these authors or mentions, or of the words."""
     in_text = (pattern for pattern in map(words_of, words) if pattern.strip())
-    return Query([Clause((*map(_author, names), *_mentioning(*names).patterns, *in_text))], account.id)
+    # The words come first, because `Clause.is_text` asks only the first pattern.
+    return Query([Clause((*in_text, *map(_author, names), *_mentioning(*names).patterns))], account.id)
 
 
 def in_rooms(keys: Iterable[bytes], first_id: int) -> Query:

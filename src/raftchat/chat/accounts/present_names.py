@@ -6,16 +6,20 @@ Readers and the leader's amendments use the same function. So a message looks th
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from contextlib import suppress
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
 import msgspec
 import orjson
+from msgspec.structs import replace
 
 from raftchat.chat.accounts.accounts import WITHOUT_ACCOUNT, Account
 from raftchat.chat.conversation.escaping import as_mention, as_text
 from raftchat.chat.conversation.mentions import MENTIONS_MAX, fitting, mentions_in
+from raftchat.chat.schedule.commands import Content
+from raftchat.chat.schedule.rows import Item
 from raftchat.chat.team.built_in_calls import CallSummary
 
 if TYPE_CHECKING:
@@ -28,17 +32,45 @@ _TOKEN = "zqxrenamed"
 """Stands for a name while a text is parsed, followed by two digits."""
 
 
-def page_with_present_names(state: ChatState, key: bytes, page: bytes) -> bytes:
+def page_with_present_names(state: ChatState, page: bytes) -> bytes:
     """`with_present_names` for a JSON array of messages, each with its `ID`."""
-    return orjson.dumps([with_present_names(state, key, each["ID"], each) for each in orjson.loads(page)])
+    return orjson.dumps([with_present_names(state, each["ID"], each) for each in orjson.loads(page)])
 
 
-def with_present_names(state: ChatState, key: bytes, message_id: int, fields: _Fields) -> _Fields:
+def with_present_names(state: ChatState, message_id: int, fields: _Fields) -> _Fields:
     """Return the stored fields of a message as they are after all pending renames. The argument is not changed."""
     for account in state.renames.pending:
         if account < message_id:
-            fields = _Names(state, account, state.changes.version_of(message_id)).applied_to(key, message_id, fields)
+            fields = _Names(state, account, state.changes.version_of(message_id)).applied_to(message_id, fields)
     return fields
+
+
+def with_present_mentions(state: ChatState, text: str, writer: int) -> str:
+    """Return a text that no job amends, such as a note, with the present name in each mention of a former one."""
+    accounts, renamed = state.accounts, dict[int, Account]()
+    if not state.renames or not _may_learn_names(accounts.by_id.get(writer)):
+        return text
+
+    def name_of(typed: str) -> str | None:
+        if (account := accounts.resolve(typed)) is not None and account.former:
+            renamed[account.id] = account
+        return account.name if account else None
+
+    mentions_in(text, name_of, accounts.begins_name, quotes_too=True)
+    for account in renamed.values():
+        text = with_mentions_renamed(state, text, account, list(account.former))
+    return text
+
+
+def present_content(state: ChatState, item: Item) -> Content:
+    """Return what a scheduled message or a reminder says, with present names in its mentions."""
+    content = state.schedule.rows.content(item.id)
+    return replace(content, message=with_present_mentions(state, content.message, item.account))
+
+
+def _may_learn_names(writer: Account | None) -> bool:
+    """An external writer must not learn the new name of somebody whose former name they guessed."""
+    return writer is None or not writer.is_external
 
 
 class _Names:
@@ -49,7 +81,7 @@ class _Names:
         self._of_others = {name for name, index in state.renames.acquired.get(account, {}).items() if version < index}
         self._former = [name for name in self._account.former if name not in self._of_others]
 
-    def applied_to(self, key: bytes, message_id: int, stored: _Fields) -> _Fields:
+    def applied_to(self, message_id: int, stored: _Fields) -> _Fields:
         fields = dict(stored)
         if WITHOUT_ACCOUNT.isdisjoint(stored):
             if stored["User"] in self._of_others:
@@ -65,24 +97,23 @@ class _Names:
             fields |= self._call_line(stored["BuiltInCall"])
         elif "Reminder" in stored:
             fields["Message"] = self._reminder(stored["Message"])
-        is_listed = any(name in mentions for name in self._former)
-        if "@" in stored["Message"] and (is_listed or self._may_name_outsider(key, message_id, stored)):
-            fields["Message"] = with_mentions_renamed(self._state, fields["Message"], self._account, self._former)
+        if "@" in stored["Message"]:
+            fields["Message"] = self._text(message_id, stored, fields["Message"])
         return fields
+
+    def _text(self, message_id: int, stored: _Fields, text: str) -> str:
+        """`Mentions` lists only those who could read the room then, so the text may mention the account without it."""
+        state, mentions = self._state, stored.get("Mentions", ())
+        # The escape does not show. It keeps an edit or a later rename from taking a namesake for this account.
+        text = _with_mentions(state, text, sorted(self._of_others.intersection(mentions)), r"\@{}".format)
+        is_listed = any(name in mentions for name in self._former)
+        if is_listed or _may_learn_names(state.accounts.author_of(message_id, stored)):
+            return with_mentions_renamed(state, text, self._account, self._former)
+        return text
 
     def _listed(self, names: list[str]) -> list[str]:
         """A namesake leaves a list of accounts, in which the name would now mean this one."""
         return [self._account.name if name in self._former else name for name in names if name not in self._of_others]
-
-    def _may_name_outsider(self, key: bytes, message_id: int, fields: _Fields) -> bool:
-        """Whether the text may mention the account although `Mentions` does not, which lists only the room's readers.
-
-        An external writer must not learn the new name of somebody whose former name they guessed.
-        """
-        if key not in self._state.access.rooms and not self._account.is_external:
-            return False
-        author = self._state.accounts.author_of(message_id, fields)
-        return author is None or not author.is_external
 
     def _call_line(self, member: object) -> _Fields:
         with suppress(ValueError):
@@ -102,12 +133,17 @@ class _Names:
 
 
 def with_mentions_renamed(state: ChatState, text: str, account: Account, former: list[str]) -> str:
-    """Return the text with the account's present name in each mention of one of these former names.
+    """Return the text with the account's present name in each mention of one of these former names."""
+    return _with_mentions(state, text, former, lambda _: as_mention(account.name))
+
+
+def _with_mentions(state: ChatState, text: str, names: list[str], replaced: Callable[[str], str]) -> str:
+    """Return the text with `replaced(name as typed)` in place of each mention of one of these names.
 
     The parser gives no positions. So each candidate is replaced by a token, and the parser says which tokens are
     mentions: not those in code, in a mail address, or at the beginning of somebody else's longer name.
     """
-    if not former or _TOKEN in text or len(parts := _candidates(tuple(former)).split(text, MENTIONS_MAX)) == 1:
+    if not names or _TOKEN in text or len(parts := _candidates(tuple(names)).split(text, MENTIONS_MAX)) == 1:
         return text
     typed_as = {f"{_TOKEN}{number:02}": typed for number, typed in enumerate(parts[1::2])}
     accounts, groups, size = state.accounts, state.groups, len(_TOKEN) + 2
@@ -123,7 +159,7 @@ def with_mentions_renamed(state: ChatState, text: str, account: Account, former:
 
     parts[1::2] = (f"@{token}" for token in typed_as)
     found = mentions_in("".join(parts), name_of, begins_name, quotes_too=True)
-    parts[1::2] = (as_mention(account.name) if token in found else f"@{typed}" for token, typed in typed_as.items())
+    parts[1::2] = (replaced(typed) if token in found else f"@{typed}" for token, typed in typed_as.items())
     return "".join(parts)
 
 

@@ -35,7 +35,7 @@ def render_messages(
     changes = state.changes.among(key, sorted(ids)) if state.changes.in_room(key) else None
     stored = render_with_edits(changes, reader, ids) if changes else reader.page(ids)
     if state.renames.pending:
-        stored = page_with_present_names(state, key, stored)
+        stored = page_with_present_names(state, stored)
     page = state.conversation.decorated(key, stored, name_of or partial(name_json, state))
     return with_tasks(state, key, ids, page) if key in state.tasks.rooms else page
 

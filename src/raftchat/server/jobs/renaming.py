@@ -89,7 +89,7 @@ class Renaming:
         """None if the message is gone, or has the present names."""
         replica, config = self._services.replica, self._services.config
         state, stored = replica.state, replica.fields_in_log(one.key, one.id)
-        if stored is None or (present := with_present_names(state, one.key, one.id, stored)) == stored:
+        if stored is None or (present := with_present_names(state, one.id, stored)) == stored:
             return None
         (served,) = orjson.loads(replica.messages(one.key, [one.id]))
         about = one.key, one.id, rename_id, state.changes.version_of(one.id), state.renames.last_id

@@ -1,6 +1,7 @@
 """Renaming an account: its messages and mentions follow at once, and nobody else's become its own."""
 
 import json
+from types import SimpleNamespace
 
 import pytest
 
@@ -11,6 +12,7 @@ from raftchat.chat.commands import KIND_POST, Command, rename_in_message
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.built_in_calls import CallSummary
 from raftchat.config import Config
+from raftchat.personal_data import audit
 from raftchat.server.jobs import message_walk, renaming
 from raftchat.server.jobs.timer import accounts as account_duties
 from tests.support.server.people import FAST, PASSWORD, member
@@ -47,7 +49,7 @@ class Registry(Office):
         """The page, which the amendments must not change."""
         before = self.page(room)
         self.finish()
-        assert self.page(room) == before
+        assert self.page(f"{room}?limit=99") == before  # Not from the cache of pages.
         return before
 
     def may_edit(self, token, id):
@@ -101,10 +103,8 @@ def test_a_person_owns_their_messages_and_no_others(team, names, is_done):
     later = team.write(team.yan, "mine too")
     page = {each["ID"]: each for each in (team.page_before_and_after() if is_done else team.page())}
     assert [page[id]["User"] for id in (own, later, *others)] == [names[-1]] * 2 + ["noor"] * 3 + ["yan"]
-    assert (page[stale]["Message"], page[stale].get("Mentions")) == (
-        "hello @noor",
-        None if "noor" in names else ["noor"],
-    )
+    wanted = (r"hello \@noor", None) if "noor" in names else ("hello @noor", ["noor"])
+    assert (page[stale]["Message"], page[stale].get("Mentions")) == wanted
     assert [team.may_edit(team.yan, id) for id in (own, later, *others)] == [True] * 2 + [False] * 4
 
 
@@ -148,6 +148,26 @@ def test_lines_of_calls_reminders_and_mentions_of_outsiders_follow(team):
     assert missed["BuiltInCall"]["Declined"] == ["yan li"]
     assert reminder["Message"] == "Reminder of a message by yan li in #yan\nyan"
     assert (outsider["Message"], outsider.get("Mentions")) == ("@rob is not here", None)
+
+
+def test_mentions_in_notes_and_scheduled_messages_follow(team):
+    assert team.ask("PUT", "/rooms/vault/note", team.zoe, {"Text": "ask @yan", "Base": ""}).is_success
+    later = {"RoomName": "vault", "Message": "thanks, @yan", "At": "2023-12-01T00:00:00Z"}
+    assert team.ask("POST", "/me/scheduled", team.zoe, later).is_success
+    team.renamed("yan", "noor")
+    team.finish()
+    assert team.ask("GET", "/rooms/vault/note", team.zoe).json()["Text"] == "ask @noor"
+    assert [each["Message"] for each in team.ask("GET", "/me/scheduled", team.zoe).json()] == ["thanks, @noor"]
+
+
+def test_personal_data_has_the_audit_records_of_former_names_and_none_of_a_namesake(team):
+    member(team.worker, "noor")
+    for method, path in (("POST", "/users/noor/disable"), ("DELETE", "/users/noor"), ("POST", "/users/yan/enable")):
+        assert team.ask(method, path, team.zoe).is_success
+    team.renamed("yan", "noor")
+    subject = SimpleNamespace(state=team.state, account=team.state.accounts.named("noor"), may_read=bool)
+    acts = {row["What"] for row in audit.records(subject) if row}
+    assert acts & {"disable", "delete", "enable", "rename account"} == {"enable", "rename account"}
 
 
 def test_a_former_name_leads_to_the_account_and_is_nobody_elses_until_that_is_deleted(team):

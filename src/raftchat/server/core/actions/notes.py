@@ -14,6 +14,7 @@ from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writers import Writer, logged_in
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.notes import note_json
 
 ATTEMPTS_MAX = 20
 """One of those who write at once wins each round, so this many all succeed."""
@@ -42,13 +43,13 @@ async def edit_note(services: Services, writer: Writer, room: bytes, text: str, 
     await services.require_level(COMMANDS[KIND_NOTE].since_level)
     await reach_room(services, writer, room, to_post=True)
     require_unarchived(services, room)
-    if text not in (base, services.replica.state.notes.text(room)):
+    if text not in (base, note_json(services.replica.state, room)["Text"]):
         await admit_curating(services, writer, room, "edit note", room.decode(), "the note")
     for _ in range(ATTEMPTS_MAX):
         # The result and a conflict show the note's text, and the right to it may have ended during a wait.
         _require_reader(services, writer, room)
         notes = services.replica.state.notes
-        current = notes.text(room)
+        current = note_json(services.replica.state, room)["Text"]
         if (merged := text if base in (None, current) else _merged(base or "", current, text)) == current:
             return
         try:

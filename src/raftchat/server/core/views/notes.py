@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from raftchat.chat.accounts.present_names import with_present_mentions
 from raftchat.chat.state import ChatState
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -18,4 +19,6 @@ NOTE = api.shape(
 
 def note_json(state: ChatState, key: bytes) -> Json:
     """Return a `NOTE`. Checks no rights."""
-    return state.notes.described(state, key) | {"Version": state.notes.version(key)}
+    note = state.notes.described(state, key) | {"Version": state.notes.version(key)}
+    writer = state.accounts.named(note.get("User", ""))
+    return note | {"Text": with_present_mentions(state, note["Text"], writer.id if writer else 0)}

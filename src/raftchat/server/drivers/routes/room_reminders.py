@@ -9,6 +9,7 @@ from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.present_names import present_content
 from raftchat.chat.schedule.commands import Stop
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import ChatState
@@ -39,7 +40,7 @@ class RoomReminder(Shape):
 
 
 def _shown(state: ChatState, item: Item) -> RoomReminder:
-    content, user = state.schedule.rows.content(item.id), state.accounts.by_id[item.account].name
+    content, user = present_content(state, item), state.accounts.by_id[item.account].name
     repeat = msgspec.convert(msgspec.to_builtins(content.repeat), RepeatShape) if content.repeat else UNSET
     return RoomReminder(item.id, user, rfc3339(item.at_ms).decode(), content.message, repeat)
 

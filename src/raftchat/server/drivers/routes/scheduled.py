@@ -12,6 +12,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.present_names import present_content
 from raftchat.chat.errors import Refused
 from raftchat.chat.schedule.commands import NOW
 from raftchat.chat.schedule.rows import Item
@@ -77,7 +78,7 @@ def id_in(request: Request) -> int:
 
 def _shown(services: Services, item: Item, words: Catalog) -> dict[str, Any]:
     state = services.replica.state
-    shown = described(item, state.schedule.rows.content(item.id))
+    shown = described(item, present_content(state, item))
     return shown | {"ErrorDetail": reason_of(state, item, words)} if item.failure else shown
 
 

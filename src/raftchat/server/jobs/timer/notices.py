@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from raftchat.chat.accounts.present_names import present_content
 from raftchat.chat.conversation.escaping import as_room, as_text
 from raftchat.chat.schedule.commands import REMINDER_SIGN
 from raftchat.chat.schedule.rows import Item
@@ -36,7 +37,7 @@ def notice_of(services: Services, item: Item) -> Notice:
         # Translators: "It" is a scheduled message or a reminder.
         advice = words.t("It waits under Later › Scheduled, where you can change or delete it.")
         return Notice(sentences(what, reason_of(state, item, words, as_text), advice), members)
-    note = state.schedule.rows.content(item.id).message
+    note = present_content(state, item).message
     if item.repeats:
         heading = words.t("<b>Reminder</b> (repeats until you delete it under Later › Scheduled)")
         return Notice(f"{REMINDER_SIGN} {heading}\n{note}", members)

@@ -14,6 +14,7 @@ from itertools import islice
 
 from raftchat._log import LogError
 from raftchat.chat import principals
+from raftchat.chat.accounts.present_names import present_content
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.schedule.commands import Fail, Plan
@@ -172,7 +173,7 @@ class Timer:
             return "too_late"
         try:
             try:
-                key, value = item.key, post_value_of(self._services, item, state.schedule.rows.content(item.id))
+                key, value = item.key, post_value_of(self._services, item, present_content(state, item))
             except ThreadMoved as moved:
                 key, value = moved.target, moved.value_at_target
             await self._post(item, key, value, principals.encode(principals.Kind.ACCOUNT, item.account))

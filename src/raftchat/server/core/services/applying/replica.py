@@ -369,7 +369,7 @@ class Replica(SliceLoop):
         It has the present names of renamed accounts. Raises the log's read errors.
         """
         fields = self.fields_in_log(key, message_id)
-        return fields and with_present_names(self.state, key, message_id, fields)
+        return fields and with_present_names(self.state, message_id, fields)
 
     def fields_in_log(self, key: bytes, message_id: int) -> dict[str, Any] | None:
         """Like `stored_fields`, but with the former names that a pending rename has yet to amend."""
