@@ -31,6 +31,7 @@ REFUSING = {
     "audit.limit.DAYS_MAX": "days of the audit log's limit",
     "audit.limit.STEP_RECORDS_MAX": "expired audit records that one entry removes",
     "team.default_rooms.ROOMS_MAX": "default rooms",
+    "rooms.additions.PEOPLE_MAX": "people whom one entry adds to a room",
     "team.built_in_calls.SERVERS_MAX": "STUN and TURN servers",
     "team.built_in_calls.LISTED_MAX": "people whom the line of a call names",
     "team.groups.GROUPS_MAX": "groups",

@@ -243,8 +243,10 @@ export type Answers = {
     "team/pictures": Pictures;
     "team/profile": Team;
     "team/push": TeamPush;
+    "team/rooms": TeamRoom[];
     "team/settings": TeamSettings;
     "team/trash": TrashedRoom[];
+    "team/usage": MonthOfUse[];
     "users": AccountWithSessions[];
     "users/{}": AccountWithSessions;
     "users/{}/availability": Availability;
@@ -329,6 +331,7 @@ export type Answers = {
     "rooms/{}/messages/{}/clicks": null;
     "rooms/{}/messages/{}/missing/remind": Reminded;
     "rooms/{}/messages/{}/move": MovedMessage;
+    "rooms/{}/people": AddedPeople;
     "rooms/{}/polls": PostedPoll;
     "rooms/{}/reminders": {
       ID: number;
@@ -453,6 +456,7 @@ export type AccountWithSessions = {
   Rooms?: string[];
   RoomsInTrash?: string[];
   SecondFactor?: boolean;
+  LastActiveOn?: string;
 };
 
 export type AckFrame = {
@@ -483,6 +487,10 @@ export type ActiveThread = {
 export type AddedPasskey = {
   ID: number;
   RecoveryCodes?: string[];
+};
+
+export type AddedPeople = {
+  Added: number;
 };
 
 export type Admission = {
@@ -1587,6 +1595,12 @@ export type MissingPeople = {
   RemindedAt?: string;
 };
 
+export type MonthOfUse = {
+  Month: string;
+  ActivePeople: number;
+  Messages: number;
+};
+
 export type MovedMessage = {
   RoomName: string;
   ID: number;
@@ -2386,6 +2400,18 @@ export type TeamPush = {
   Contact?: string;
   Allowed?: string[];
   Services?: PushService[];
+};
+
+export type TeamRoom = {
+  Name: string;
+  Private: boolean;
+  Archived: boolean;
+  Announcements: boolean;
+  Owners: string[];
+  People: number;
+  Messages: number;
+  Title?: string;
+  LastActiveOn?: string;
 };
 
 export type TeamSettings = {

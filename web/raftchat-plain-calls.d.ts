@@ -17,6 +17,34 @@ export class PlainCalls {
   }): Promise<api.Answers["POST"]["me/passkeys"]>;
 
   /**
+   * Add many people to a public or private room. `POST /rooms/{room}/people`
+   *
+   * For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than 500
+   * are added in steps of that many, so repeat a request that got no answer. Those who had left the room are added
+   * again. Only administrators add an external person to a public room.
+   */
+  addPeople(room: string, options?: {
+    /** Names of accounts. */
+    users?: readonly string[];
+    /** `true`, in place of `Users`: all enabled members and administrators. No bot or external person. */
+    everybody?: boolean;
+  }): Promise<api.Answers["POST"]["rooms/{}/people"]>;
+  /**
+   * Add many people to a public or private room. `POST /rooms/{room}/people`
+   *
+   * For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than 500
+   * are added in steps of that many, so repeat a request that got no answer. Those who had left the room are added
+   * again. Only administrators add an external person to a public room.
+   */
+  addPeople(options: {
+    room: string;
+    /** Names of accounts. */
+    users?: readonly string[];
+    /** `true`, in place of `Users`: all enabled members and administrators. No bot or external person. */
+    everybody?: boolean;
+  }): Promise<api.Answers["POST"]["rooms/{}/people"]>;
+
+  /**
    * Add a colleague to a public room. `PUT /rooms/{room}/people/{user}`
    *
    * For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have
@@ -2951,6 +2979,13 @@ export class PlainCalls {
   teamProfile(): Promise<api.Answers["GET"]["team/profile"]>;
 
   /**
+   * All rooms, with their owners and figures. `GET /team/rooms`
+   *
+   * For administrators. Private rooms are included. Direct rooms and the trash are not.
+   */
+  teamRooms(): Promise<api.Answers["GET"]["team/rooms"]>;
+
+  /**
    * The team's settings. `GET /team/settings`
    *
    * For administrators. `GET /team/profile` shows some of them to everybody.
@@ -3121,6 +3156,14 @@ export class PlainCalls {
     /** The message's ID. */
     id: number;
   }): Promise<api.Answers["GET"]["rooms/{}/messages/{}/urgent"]>;
+
+  /**
+   * Active people and messages by month. `GET /team/usage`
+   *
+   * For administrators. Counting begins with version 0.7.0. A month's messages are counted from the moment at
+   * which the first person is active in it.
+   */
+  usage(): Promise<api.Answers["GET"]["team/usage"]>;
 
   /**
    * Use a bot's form, home or ephemeral message. `POST /me/offers`

@@ -4,6 +4,7 @@ import { classOf } from "./raftchat-call-table.js";
 
 export const PlainCalls = classOf({
   addPasskey: ["POST", "me/passkeys", {body: {credential: "Credential", label: "Label"}}],
+  addPeople: ["POST", "rooms/{room}/people", {positional: ["room"], body: {users: "Users", everybody: "Everybody"}}],
   addPerson: ["PUT", "rooms/{room}/people/{user}", {positional: ["room", "user"]}],
   addToAnswer: ["POST", "rooms/{room}/answers/{id}", {positional: ["room", "id", "text"], body: {text: "Text", end: "End", layout: "Layout"}, defaults: {text: ""}, hasKey: true, takesAddress: true}],
   askForOwnData: ["POST", "me/downloads"],
@@ -156,6 +157,7 @@ export const PlainCalls = classOf({
   stopRoomReminder: ["DELETE", "rooms/{room}/reminders/{id}", {positional: ["room", "id"], takesAddress: true}],
   takeOverHook: ["POST", "users/{user}/hooks/{id}/take-over", {positional: ["user", "id"]}],
   teamProfile: ["GET", "team/profile"],
+  teamRooms: ["GET", "team/rooms"],
   teamSettings: ["GET", "team/settings"],
   testDevice: ["POST", "me/devices/{id}/test", {positional: ["id"]}],
   testMail: ["POST", "team/mail/test", {positional: ["to"], body: {to: "To"}}],
@@ -166,6 +168,7 @@ export const PlainCalls = classOf({
   unpin: ["DELETE", "rooms/{room}/pins/{id}", {positional: ["room", "id"], takesAddress: true}],
   unsave: ["DELETE", "me/saved/{room}/{id}", {positional: ["room", "id"], takesAddress: true}],
   urgentAddressees: ["GET", "rooms/{room}/messages/{id}/urgent", {positional: ["room", "id"], takesAddress: true}],
+  usage: ["GET", "team/usage"],
   useOffer: ["POST", "me/offers", {positional: ["offer"], body: {offer: "Offer", operation: "Operation", block: "Block", control: "Control", values: "Values", state: "State", trigger: "Trigger"}}],
   useShortcut: ["POST", "me/bots/{bot}/shortcuts", {positional: ["bot", "name"], body: {name: "Name", id: "ID", room: "RoomName", trigger: "Trigger"}, takesAddress: true}],
   user: ["GET", "users/{user}", {positional: ["user"]}],

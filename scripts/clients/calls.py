@@ -11,6 +11,8 @@ from raftchat.server.drivers.routing import declared_routes
 from .forms import Field, Form, Json, choices_of, fields_of, name_of, others, python_name
 
 _JSON = "application/json"
+_CSV = "text/csv"
+"""An answer that the parameter `format` chooses in place of JSON. A call does not offer it."""
 _NOT_FOR_CLIENTS = (api.Access.SECRET_URL, api.Access.STATELESS)
 _OF_EVERY_READ = [parameter["name"] for parameter in api.CONSISTENCY]
 
@@ -61,7 +63,9 @@ def _is_plain(route: api.Route) -> bool:
     `test_complete.py` fails if a client lacks such a call.
     """
     answers = _successes(route)
-    is_json = all(each.get("content", {}).keys() <= {_JSON} for each in [*answers, route.body or {}])
+    is_json = all(
+        each.get("content", {}).keys() in (set(), {_JSON}, {_JSON, _CSV}) for each in [*answers, route.body or {}]
+    )
     has_pages = any("Link" in each.get("headers", ()) for each in answers)
     return bool(route.operation_id and answers) and is_json and not has_pages and route.access not in _NOT_FOR_CLIENTS
 
@@ -75,7 +79,9 @@ def _call_of(route: api.Route, declared: api.Call, document: Json) -> PlainCall:
     operation = item[route.method.lower()]
     parameters = [*item.get("parameters", ()), *operation.get("parameters", ())]
     parameters = [components["parameters"].get(name_of(each), each) for each in parameters]
-    fields = [_parameter(each) for each in parameters if each["in"] != "header" and each["name"] not in _OF_EVERY_READ]
+    has_csv = any(_CSV in each.get("content", ()) for each in _successes(route))
+    left_out = (*_OF_EVERY_READ, *["format"] * has_csv)
+    fields = [_parameter(each) for each in parameters if each["in"] != "header" and each["name"] not in left_out]
     if route.body:
         body = route.body["content"][_JSON]["schema"]
         fields += fields_of(components["schemas"].get(name_of(body), body))

@@ -24,6 +24,7 @@ ROWS = {
     "Scheduled": "schedule files tickets nudges",
     "Notices": "alerts directs handovers",
     "Account": "accounts profiles status_ends factors sign_on externals grantors bots suspensions lapses openness",
+    "Activity": "usage",
     "Logins": "renewals assistants push hooks team reset_links bot_passes bot_endpoints domain_names",
     "Mail": "mailboxes mail_queue",
     "Settings": "person_settings quiet markup sections groups access my_rooms read_before done_marks threads saved",
@@ -35,7 +36,7 @@ ROWS = {
 IMPERSONAL = """
     gaps policies removed_rooms feature_level orphans health join_tokens domain clock calls vacuum takeovers restores
     offsite_copies dismissals restart_turns time_corrections team_settings default_rooms audit_limit mail_settings
-    bucket expired_rooms due_notices migrations rung_alerts
+    bucket expired_rooms due_notices migrations rung_alerts additions
 """
 OUTLAST_ACCOUNTS = """
     rooms changes answers purges link_previews topics room_settings emoji downloads mail_threads file_texts

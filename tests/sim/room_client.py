@@ -36,6 +36,7 @@ from raftchat.chat.team import commands as team
 from raftchat.chat.team import member_rights
 from raftchat.chat.team.default_rooms import SetDefaultRooms
 from raftchat.chat.team.settings import ChangeTeamSettings
+from tests.support.chat.addition_commands import about_additions
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
@@ -136,7 +137,7 @@ class RoomClient(Client):
             batch.append(self._about_a_call(state, random.choice(sessions)[0]))
         if all(node.maintenance.state.level >= 7 for node in simulation.up()):
             batch += self._about_a_task()
-            batch += self._about_a_nudge(), self._about_a_file()
+            batch += self._about_a_nudge(), self._about_additions(), self._about_a_file()
         if sessions and all(node.maintenance.state.level >= 7 for node in simulation.up()):
             state, session = random.choice(simulation.up()).maintenance.state, random.choice(sessions)
             key = self._room().encode()
@@ -168,6 +169,13 @@ class RoomClient(Client):
         account = self._random.choice(self._simulation.account_client.accounts)
         commands = about_nudges(self._random, state, account, self._room().encode())
         command = self._random.choice([each for each in commands if each.kind == KIND_NUDGE])
+        self.tries.append(Post(len(self.tries) + 1, record=pack(*command)))
+        return self.tries[-1]
+
+    def _about_additions(self) -> Post:
+        state = self._random.choice(self._simulation.up()).maintenance.state
+        account = self._random.choice(self._simulation.account_client.accounts)
+        command = self._random.choice(about_additions(self._random, state, account, self._room().encode()))
         self.tries.append(Post(len(self.tries) + 1, record=pack(*command)))
         return self.tries[-1]
 

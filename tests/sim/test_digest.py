@@ -169,7 +169,7 @@ COMMANDS += (
 )
 COMMANDS += (bucket.Claim("https://s3.example.org/chat", "team", 0, "claim", "", 0, 1000).command(),)
 ONLY_ROWS = ["saved", "threads", "mail_threads"]
-STATELESS = ["clock", "restores", "time_corrections", "downloads", "file_texts", "migrations"]
+STATELESS = ["additions", "clock", "restores", "time_corrections", "downloads", "file_texts", "migrations"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
 
 
@@ -197,6 +197,7 @@ def full_state() -> ChatState:
     state.expired_rooms.keys[b"expired"] = None
     state.suspensions.owners[GrantKind.PASSKEY, 1] = 9
     state.lapses.lapsed.add(9)
+    state.usage.last_days[9] = 1
     state.owners.add(b"kept", 9, 1000)
     state.handovers.news[9, 10] = handovers.News(1, ("kept",))
     state.openness.uninvited.add(10)
@@ -293,7 +294,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         (
             dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn", "Renewals"))
             | dict.fromkeys(("Trash", "Groups", "Externals", "Factors", "Alerts", "Sections", "Mailboxes"))
-            | dict.fromkeys(("Lapses", "Openness", "Owners"))
+            | dict.fromkeys(("Usage", "Lapses", "Openness", "Owners"))
             | NO_BOTS,
             [
                 "accounts",

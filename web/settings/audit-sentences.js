@@ -96,6 +96,7 @@ const WORDINGS = {
     tx("{actor} added the external person {user} to the room {room}.", { actor, user, room }),
     tx("{actor} added an external person to a room: {roomAndUser}.", { actor, roomAndUser: of }),
   ),
+  "add people to room": ({ actor, of }) => tx("{actor} added people to the room {room}.", { actor, room: of }),
   "set title": ({ actor, of }) => tx("{actor} asked to change the title of the room {room}.", { actor, room: of }),
   "free title": ({ actor, of }) => tx("{actor} asked to free a former title of the room {room}.", { actor, room: of }),
   "merge room": ({ actor, of }) => tx("{actor} merged the room {room} into another.", { actor, room: of }),

@@ -84,6 +84,7 @@ from raftchat.chat.principals import ValidPrincipals
 from raftchat.chat.retention.policies import Policies
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.rooms.additions import Additions
 from raftchat.chat.rooms.aliases import Aliases
 from raftchat.chat.rooms.direct import Directs
 from raftchat.chat.rooms.expired_rooms import ExpiredRooms
@@ -112,6 +113,7 @@ from raftchat.chat.team.member_rights import MemberRights
 from raftchat.chat.team.openness import Openness
 from raftchat.chat.team.settings import SettingsOfTeam
 from raftchat.chat.team.team import Team
+from raftchat.chat.team.usage import Usage
 from raftchat.chat.urgent.alerts import RungAlerts
 from raftchat.chat.urgent.messages import UrgentMessages
 from raftchat.chat.vacuum import Vacuum
@@ -218,6 +220,8 @@ class ChatState:
     moves: Moves
     owners: Owners
     handovers: Handovers
+    additions: Additions
+    usage: Usage
     migrations: Migrations
 
     def __init__(self) -> None:

@@ -62,6 +62,7 @@ from raftchat.import_export.roster import Roster
 from raftchat.import_export.slack import SlackReader
 from raftchat.import_export.slack_export import SlackExport, are_of_one_workspace, exports_in
 from raftchat.import_export.staging import LAYOUT, Staging
+from raftchat.import_export.usage import add_usage
 
 log = logging.getLogger(__name__)
 
@@ -305,6 +306,7 @@ def _write_log(
         roster.finish(retention=is_single, closed=plan.closed)
         history.finish()
         add_default_rooms(new, staging, roster, lose)
+        add_usage(new, staging, roster)
         roster.write_links(time.time_ns() // 1_000_000)
         new.apply()
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))

@@ -24,6 +24,7 @@ from raftchat.chat.rooms.record_rows import STORED_NOTIFY
 from raftchat.chat.schedule.commands import FAILURE_PATTERN
 from raftchat.chat.settings.declared import PersonSettings, RoomSettings, TeamSettings
 from raftchat.chat.team.settings import NOT_ON_DEVICES
+from raftchat.chat.team.usage import Figures, MonthName, parse_day
 from raftchat.chat.urgent.alerts import NOT_URGENT
 from raftchat.chat.values import Digest
 from raftchat.import_export import bot_members
@@ -114,6 +115,7 @@ class JsonlReader:
             person.former_names = [text(name) for name in line.get("FormerNames") or ()]
             person.suspended = line.get("Suspended")
             person.types_slack_marks = line.get("Marks") == "slack"
+            person.last_active_day = parse_day(text(line["LastActiveOn"])) if line.get("LastActiveOn") else 0
             person.password_hash = text(line.get("PasswordHash"))
             person.avatar = _file(line["Avatar"]) if line.get("Avatar") else None
             person.profile = profile_of(**dict(zip(Profile._fields, map(line.get, MEMBERS), strict=True)))
@@ -171,6 +173,8 @@ def _head(line: Fields) -> Iterator[Item]:
     team.audit_max_days = convert(line["AuditMaxDays"], Days) if line.get("AuditMaxDays") else None
     if "DefaultRooms" in line:
         team.default_rooms = convert(line["DefaultRooms"]["Rooms"], list[str])
+    months = convert(line.get("Usage") or {}, dict[MonthName, Figures])
+    team.usage = {name: list(figures) for name, figures in months.items()}
     team.push, team.mail = line.get("Push"), line.get("Mail")
     team.link_previews = line.get("LinkPreviews")
     team.built_in_calls = line.get("BuiltInCalls")

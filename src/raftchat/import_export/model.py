@@ -70,6 +70,8 @@ class Team:
     audit_max_days: int | None = None
     default_rooms: list[str] | None = None
     """The refs of the rooms in which new people start. None: all public rooms."""
+    usage: dict[str, list[int]] = field(default_factory=dict)
+    """By month: its active people and its messages."""
     require_factor: str = ""
     barred_sign_ons: list[str] = field(default_factory=list)
     """As `SignOn.barred`."""
@@ -120,6 +122,8 @@ class Person:
     sections: Any = None
     """The person's sidebar sections, as raft-chat's export has them. They may be malformed."""
     types_slack_marks: bool = False
+    last_active_day: int = 0
+    """In days since 1970. 0: unknown."""
     is_cluster: bool = False
     """The bot that sends notices and reminders."""
     external: bool = False

@@ -28,6 +28,7 @@ def labels_in(words: Catalog) -> dict[str, str]:
         "Keywords": words.t("Keywords"),
         "Language": words.t("Language"),
         "Mail": words.t("Mail"),
+        "LastActiveOn": words.t("Last active"),
         "Marks": words.t("Formatting syntax"),
         "Missed": words.t("Mail about missed messages"),
         "NameInMuted": words.t("Mentions in muted rooms"),

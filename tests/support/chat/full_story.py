@@ -62,6 +62,7 @@ from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.support.chat.account_story import DAY_MS
+from tests.support.chat.addition_commands import about_additions
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
@@ -174,6 +175,7 @@ class FullStory(Story):
         groups += [self._moves] * 3 * (level >= 7)
         groups += [lambda: about_urgent(random, self.state, self.key)] * 3 * (level >= 7)
         groups += [lambda: about_nudges(random, self.state, self.account, self.key)] * 2 * (level >= 7)
+        groups += [lambda: about_additions(random, self.state, self.account, self.key)] * (level >= 7)
         groups += [lambda: about_notes(random, self.state, self.key, self.account)] * 2 * (level >= 7)
         groups += [lambda: about_owners(random, self.state, self.key, self.account)] * 2 * (level >= 7)
         groups += [lambda: about_titles(random, self.state, self.key)] * 2 * (level >= 7)

@@ -60,6 +60,7 @@ BODIES = {
     "post /rooms/{room}/merge": {"Into": "annex"},
     "put /rooms/{room}/note": {"Overwrite": True},
     "put /rooms/{room}/settings": {"Title": "Hall"},
+    "post /rooms/{room}/people": {"Users": ["bob"]},
     "put /team/default-rooms": {"Rooms": ["hall"]},
     "put /team/audit-limit": {"MaxDays": 365},
     "put /team/profile": {"Name": "Team"},

@@ -77,6 +77,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/team/audit-limit"): {"MaxDays": 400},
     ("put", "/team/devices"): {"KeepOnDevices": True},
     ("put", "/team/settings"): {"KeepOnDevices": True},
+    ("post", "/rooms/{room}/people"): {"Users": ["bob"]},
     ("put", "/team/default-rooms"): {"Rooms": []},
     ("put", "/team/mail"): {"URL": "smtp://127.0.0.1", "From": "a@grün.example", "Address": URL, "On": False},
     ("post", "/team/mail/test"): {"To": "a@grün.example"},

@@ -145,6 +145,7 @@ NO_SETTINGS = """
     rooms feature_level orphans purges reset_links read_before done_marks bot_passes bot_places bot_endpoints tickets
     renewals health trash join_tokens domain domain_names clock vacuum alerts answers takeovers offsite_copies
     dismissals restart_turns time_corrections hooks mail_queue downloads bucket due_notices nudges
+    additions usage
     urgent rung_alerts file_texts handovers
 
     Record Note Delete BeginSession Revoke EndAccess SetUp CreateInvite RevokeInvite AcceptInvite LogIn Continue

@@ -115,6 +115,8 @@ NOTICES_AS_PARAGRAPHS = Rule(7)
 """Health's notices are stored as codes and values. Before, they were English text."""
 REFUSED_MAILS_WAIT = Rule(7)
 """A mail that is refused for another reason than its address is kept, and a test mail that passes ends all pauses."""
+USAGE = Rule(7)
+"""The state counts active people and messages by month, and knows the day on which each person was last active."""
 URGENT_MESSAGES = Rule(7)
 """A post with `Urgent` rings through quiet times."""
 LINES = Rule(7)

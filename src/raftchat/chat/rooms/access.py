@@ -295,10 +295,16 @@ class Access(Part):
 
     def add_members(self, state: ChatState, key: bytes, entry: Entry, accounts: Iterable[int]) -> str | None:
         """Add enabled accounts to a private room that they are not in. Returns `last_owner` if it has no owner."""
-        for id in accounts:
-            account = state.accounts.by_id[id]
-            if refusal := self._set_member(key, entry.time_ms, account, RoomRole.MEMBER, state.accounts):
-                return refusal
+        if not (added := tuple(accounts)):
+            return None
+        if not state.owners_of(key):
+            return "last_owner"
+        member = Member(RoomRole.MEMBER, entry.time_ms)
+        for account in added:
+            self.rooms[key].put(account, member)
+            insort(self._of.setdefault(account, []), key)
+        self._members += len(added)
+        self._journal.note(AccessChanged(key, added))
         return None
 
     def _remove_member(self, key: bytes, target: Account | None, accounts: Accounts) -> str | None:

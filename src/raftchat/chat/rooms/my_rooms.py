@@ -199,6 +199,8 @@ class MyRooms(TablePart, RecordRows):
                 sees |= state.trash.is_changeable_public(state, key)
             has_ended = state.accounts.session_ended((mark.added_by or mark.account, mark.session), entry.time_ms)
             if sees and not has_ended and mark.account in state.accounts.by_id:
+                if not mark.added_by:
+                    state.usage.note_active(state, mark.account, entry.time_ms)
                 room = state.room(key)
                 has_joined = self.apply(entry.index, mark, 0 if room is None else room.last_id)
                 if (bot := state.bots.by_id.get(mark.account)) is not None:

@@ -206,6 +206,7 @@ class Rooms(Part, dict[bytes, Room]):
         if not room.count:
             self.empty.add(trim.key)
         self.message_count -= trim.messages
+        state.usage.note_removed(trim.messages)
         self.size_bytes -= trim.bytes
         last_id = trim.first_id - 1 if trim.first_id else room.last_id
         self._journal.note(MessagesExpired(trim.key, last_id))
@@ -246,6 +247,7 @@ class Rooms(Part, dict[bytes, Room]):
         del self._keys[bisect.bisect_left(self._keys, key)]
         self.empty.discard(key)
         self.message_count -= room.count
+        state.usage.note_removed(room.count)
         self.size_bytes -= room.bytes
         state.tell(MessagesRemoved(key, None, room.last_id))
 

@@ -17,6 +17,7 @@ from raftchat.client.values import (File, Repeat, RequestUrls)
 __all__ = [
     "Account",
     "ActiveThread",
+    "AddedPeople",
     "AssistantSettings",
     "Availability",
     "Bot",
@@ -46,6 +47,7 @@ __all__ = [
     "Merged",
     "Message",
     "MissingPeople",
+    "MonthOfUse",
     "MovedMessage",
     "MyMail",
     "MyThread",
@@ -70,6 +72,7 @@ __all__ = [
     "Task",
     "TaskItem",
     "TeamProfile",
+    "TeamRoom",
     "TeamSettings",
     "TotpSecret",
     "UnreadRoom",
@@ -124,6 +127,17 @@ class ActiveThread:
             get("LastReply") and Message.from_json(value["LastReply"]),
             None if get("Question") is None else Message.from_json(value["Question"]),
         )
+
+
+@dataclass(frozen=True, slots=True)
+class AddedPeople:
+    added: int = 0
+    """How many were not in the room before."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> AddedPeople:
+        get: Any = value.get
+        return cls(get("Added", 0))
 
 
 @dataclass(frozen=True, slots=True)
@@ -1040,6 +1054,21 @@ class MissingPeople:
 
 
 @dataclass(frozen=True, slots=True)
+class MonthOfUse:
+    month: str = ""
+    """Such as `2027-01`, in UTC."""
+    active_people: int = 0
+    """Those who read, joined or left a room. Bots do not count."""
+    messages: int = 0
+    """Also those of programs, and those that were removed since."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MonthOfUse:
+        get: Any = value.get
+        return cls(get("Month", ""), get("ActivePeople", 0), get("Messages", 0))
+
+
+@dataclass(frozen=True, slots=True)
 class MovedMessage:
     room: str = ""
     id: int = 0
@@ -1707,6 +1736,37 @@ class TeamProfile:
     def from_json(cls, value: Mapping[str, Any]) -> TeamProfile:
         get: Any = value.get
         return cls(get("Name", ""), get("Closed", False), get("Logo"), get("Mail", False), get("KeepOnDevices", False))
+
+
+@dataclass(frozen=True, slots=True)
+class TeamRoom:
+    name: str = ""
+    private: bool = False
+    archived: bool = False
+    announcements: bool = False
+    owners: tuple[str, ...] = ()
+    """Without disabled accounts."""
+    people: int = 0
+    """How many are in the room, without bots and disabled accounts."""
+    messages: int = 0
+    title: str | None = None
+    last_active_on: str | None = None
+    """The day of its last post, in UTC."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> TeamRoom:
+        get: Any = value.get
+        return cls(
+            get("Name", ""),
+            get("Private", False),
+            get("Archived", False),
+            get("Announcements", False),
+            () if get("Owners") is None else tuple(value["Owners"]),
+            get("People", 0),
+            get("Messages", 0),
+            get("Title"),
+            get("LastActiveOn"),
+        )
 
 
 @dataclass(frozen=True, slots=True)

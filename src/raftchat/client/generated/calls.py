@@ -18,6 +18,7 @@ from raftchat.client.paths import segment as _segment
 from raftchat.client.events import MyRoom
 from raftchat.client.generated.answers import (
     Account,
+    AddedPeople,
     AssistantSettings,
     Availability,
     Bot,
@@ -39,6 +40,7 @@ from raftchat.client.generated.answers import (
     Merged,
     Message,
     MissingPeople,
+    MonthOfUse,
     MovedMessage,
     MyMail,
     MyThread,
@@ -57,6 +59,7 @@ from raftchat.client.generated.answers import (
     SoleRoom,
     Task,
     TeamProfile,
+    TeamRoom,
     TeamSettings,
     TotpSecret,
     UrgentAddressee,
@@ -65,6 +68,30 @@ from raftchat.client.generated.answers import (
 
 
 class PlainCalls(AddressCalls):
+    async def add_people(
+        self,
+        room: str,
+        *,
+        users: Iterable[str] | None = None,
+        everybody: bool | None = None,
+    ) -> AddedPeople:
+        """Add many people to a public or private room. `POST /rooms/{room}/people`
+
+        For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than
+        500 are added in steps of that many, so repeat a request that got no answer. Those who had left the room
+        are added again. Only administrators add an external person to a public room.
+
+        - `users`: Names of accounts.
+        - `everybody`: `true`, in place of `Users`: all enabled members and administrators. No bot or external
+        person.
+        """
+        _answer = await self._call(
+            "POST",
+            f"/rooms/{_segment(room)}/people",
+            body={"Users": _names(users), "Everybody": everybody},
+        )
+        return AddedPeople.from_json(_answer)
+
     async def add_person(self, room: str, user: str) -> None:
         """Add a colleague to a public room. `PUT /rooms/{room}/people/{user}`
 
@@ -2010,6 +2037,14 @@ class PlainCalls(AddressCalls):
         _answer = await self._call("GET", "/team/profile")
         return TeamProfile.from_json(_answer)
 
+    async def team_rooms(self) -> tuple[TeamRoom, ...]:
+        """All rooms, with their owners and figures. `GET /team/rooms`
+
+        For administrators. Private rooms are included. Direct rooms and the trash are not.
+        """
+        _answer = await self._call("GET", "/team/rooms")
+        return tuple([TeamRoom.from_json(each) for each in _answer])
+
     async def team_settings(self) -> TeamSettings:
         """The team's settings. `GET /team/settings`
 
@@ -2141,6 +2176,15 @@ class PlainCalls(AddressCalls):
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/messages/{int(message_id)}/urgent")
         return tuple([UrgentAddressee.from_json(each) for each in _answer])
+
+    async def usage(self) -> tuple[MonthOfUse, ...]:
+        """Active people and messages by month. `GET /team/usage`
+
+        For administrators. Counting begins with version 0.7.0. A month's messages are counted from the moment at
+        which the first person is active in it.
+        """
+        _answer = await self._call("GET", "/team/usage")
+        return tuple([MonthOfUse.from_json(each) for each in _answer])
 
     async def use_shortcut(
         self,

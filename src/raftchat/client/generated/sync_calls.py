@@ -13,6 +13,7 @@ from raftchat.client.loop_thread import LoopThread
 from raftchat.client.events import MyRoom
 from raftchat.client.generated.answers import (
     Account,
+    AddedPeople,
     AssistantSettings,
     Availability,
     Bot,
@@ -34,6 +35,7 @@ from raftchat.client.generated.answers import (
     Merged,
     Message,
     MissingPeople,
+    MonthOfUse,
     MovedMessage,
     MyMail,
     MyThread,
@@ -51,6 +53,7 @@ from raftchat.client.generated.answers import (
     SoleRoom,
     Task,
     TeamProfile,
+    TeamRoom,
     TeamSettings,
     TotpSecret,
     UrgentAddressee,
@@ -61,6 +64,25 @@ from raftchat.client.generated.answers import (
 class SyncPlainCalls:
     _client: PlainCalls
     _loop: LoopThread
+
+    def add_people(
+        self,
+        room: str,
+        *,
+        users: Iterable[str] | None = None,
+        everybody: bool | None = None,
+    ) -> AddedPeople:
+        """Add many people to a public or private room. `POST /rooms/{room}/people`
+
+        For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than
+        500 are added in steps of that many, so repeat a request that got no answer. Those who had left the room
+        are added again. Only administrators add an external person to a public room.
+
+        - `users`: Names of accounts.
+        - `everybody`: `true`, in place of `Users`: all enabled members and administrators. No bot or external
+        person.
+        """
+        return self._loop.run(lambda: self._client.add_people(room=room, users=users, everybody=everybody))
 
     def add_person(self, room: str, user: str) -> None:
         """Add a colleague to a public room. `PUT /rooms/{room}/people/{user}`
@@ -1844,6 +1866,13 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.team_profile())
 
+    def team_rooms(self) -> tuple[TeamRoom, ...]:
+        """All rooms, with their owners and figures. `GET /team/rooms`
+
+        For administrators. Private rooms are included. Direct rooms and the trash are not.
+        """
+        return self._loop.run(lambda: self._client.team_rooms())
+
     def team_settings(self) -> TeamSettings:
         """The team's settings. `GET /team/settings`
 
@@ -1963,6 +1992,14 @@ class SyncPlainCalls:
         - `message_id`: The message's ID.
         """
         return self._loop.run(lambda: self._client.urgent_addressees(room=room, message_id=message_id))
+
+    def usage(self) -> tuple[MonthOfUse, ...]:
+        """Active people and messages by month. `GET /team/usage`
+
+        For administrators. Counting begins with version 0.7.0. A month's messages are counted from the moment at
+        which the first person is active in it.
+        """
+        return self._loop.run(lambda: self._client.usage())
 
     def use_shortcut(
         self,

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import AsyncIterator, Sequence
 from typing import Any
 
 import msgspec
 import orjson
-from starlette.responses import Response
+from starlette.responses import Response, StreamingResponse
 from starlette.types import Send
 
+from raftchat.server.core.http.csv_file import Rows, csv_chunks, csv_headers
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.security import API_HEADERS, Headers
 from raftchat.server.core.services.services import Services
@@ -44,6 +46,13 @@ def json_response(
     response.raw_headers += [(b"cache-control", b"no-store"), (b"content-type", media_type)]
     response.body = value if isinstance(value, bytes) else orjson.dumps(value, default=msgspec.to_builtins)
     response.raw_headers.append((b"content-length", b"%d" % len(response.body)))
+    return response
+
+
+def csv_response(services: Services, name: str, columns: Sequence[str], batches: AsyncIterator[Rows]) -> Response:
+    """Stream the file NAME.csv. An error breaks the connection, so that no client takes a part for the whole file."""
+    response = StreamingResponse(csv_chunks(columns, batches))
+    response.raw_headers = [*api_headers(services), *csv_headers(name)]
     return response
 
 

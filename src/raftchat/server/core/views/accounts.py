@@ -27,6 +27,7 @@ Token = Annotated[str, Rule("For `Authorization: Bearer`. It is shown only once.
 EndOfAccess = Annotated[
     api.Time | UnsetType, Rule("When the external account is disabled. Left out if it has no such end.")
 ]
+Day = Annotated[str, Rule(schema={"format": "date"})]
 FactorRequired = Annotated[bool | UnsetType, Rule("Only while the login can do nothing but set up a second factor.")]
 
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import csv
-import io
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator
 from datetime import UTC, datetime
 from typing import Annotated, NamedTuple
@@ -11,19 +9,20 @@ from typing import Annotated, NamedTuple
 import orjson
 from msgspec import UNSET, UnsetType
 from starlette.requests import Request
-from starlette.responses import Response, StreamingResponse
+from starlette.responses import Response
 
 from raftchat.chat.accounts.alerts import Alert
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.audit.rows import DAILY_MAX, SURPLUS_MAX
-from raftchat.common.spreadsheet import as_cell, as_json_cell
+from raftchat.common.spreadsheet import as_json_cell
 from raftchat.common.units import rfc3339
 from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.search.names import contains, is_same
 from raftchat.server.core.access.administration import administrator, settled_administrator
 from raftchat.server.core.access.identity import caller_of, require_current
-from raftchat.server.core.access.respond import api_headers, json_response
+from raftchat.server.core.access.respond import csv_response, json_response
 from raftchat.server.core.http import api
+from raftchat.server.core.http.csv_file import format_parameter, json_or_csv, wants_csv
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.http.shape import Rule, Shape
@@ -36,11 +35,6 @@ _OF_FACTORS = {
     *(Alert.TOTP_ADDED, Alert.TOTP_REMOVED, Alert.PASSKEY_ADDED, Alert.PASSKEY_REMOVED),
     *(Alert.RECOVERY_REPLACED, Alert.RECOVERY_USED, Alert.ALL_REMOVED, Alert.WRONG_CODES),
 }
-_CSV_HEADERS = (
-    (b"content-disposition", b'attachment; filename="audit.csv"'),
-    (b"cache-control", b"no-store"),
-    (b"content-type", b"text/csv; charset=utf-8"),
-)
 _COLUMNS = ("ID", "At", "By", "From", "What", "Of", "Detail", "Values")
 _BATCH_SIZE = 20
 """Records that are read without a pause. One may list a thousand names."""
@@ -66,15 +60,12 @@ class Act(Shape):
     ] = UNSET
 
 
-_ANSWER = api.answer(api.array(Act))
-_ANSWER["200"]["content"]["text/csv"] = {"schema": {"type": "string"}}
-
-
 @api.Route(
     "GET /audit",
     "getAudit",
     "The audit log, the newest record last",
-    answers=_ANSWER,
+    call=None,
+    answers=json_or_csv(api.array(Act)),
     errors=(400, 401, 403, 503),
     description=(
         f"{api.ADMINISTRATORS} The operations of administrators, of owners of private rooms, and of people on their own"
@@ -94,7 +85,7 @@ _ANSWER["200"]["content"]["text/csv"] = {"schema": {"type": "string"}}
         api.query("contains", _TEXT, "Only records with this in one of their texts or `Values`, in any case."),
         api.query("since", api.TIME, "Only records from this time on. Without an offset, it is UTC."),
         api.query("until", api.TIME, "Only records before this time."),
-        api.query("format", {"enum": ["json", "csv"]}, "`csv`: a file of all records that match, whatever `limit` is."),
+        format_parameter("a file of all records that match, whatever `limit` is."),
     ],
 )
 async def _get_audit(services: Services, request: Request) -> Response:
@@ -102,8 +93,7 @@ async def _get_audit(services: Services, request: Request) -> Response:
     limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
     by, part, before = _text(query, "by"), _text(query, "contains"), query.position("before")
     since_ms, until_ms = _time_ms(query, "since"), _time_ms(query, "until")
-    if (form := query.text("format") or "json") not in ("json", "csv"):
-        raise Problem("invalid_query", "format must be json or csv.")
+    is_csv = wants_csv(query)
     await settled_administrator(services, caller_of(request.scope), query)
     state = services.replica.state
     audit, last_index = state.audit, state.applied_index
@@ -116,10 +106,9 @@ async def _get_audit(services: Services, request: Request) -> Response:
     after = 0 if since_ms is None else audit.first_id_at(state, time_corrections.ordered_from_ms(since_ms, now_ms)) - 1
     end = last_index + 1 if until_ms is None else audit.first_id_at(state, until_ms)
     wanted = _Filter(after, end if before is None else min(before, end), by, part, has_wanted_date)
-    if form == "csv":
-        response = StreamingResponse(_csv(_batches(services, request, wanted, newest_first=False)))
-        response.raw_headers = [*api_headers(services), *_CSV_HEADERS]
-        return response
+    if is_csv:
+        batches = _batches(services, request, wanted, newest_first=False)
+        return csv_response(services, "audit", _COLUMNS, (map(_row, acts) async for acts in batches))
     acts: list[Act] = []
     async for batch in _batches(services, request, wanted, newest_first=True):
         acts += batch
@@ -205,18 +194,5 @@ def _searched(act: Act) -> Iterator[str]:
             yield each if isinstance(each, str) else orjson.dumps(each).decode()
 
 
-async def _csv(batches: AsyncIterator[list[Act]]) -> AsyncIterator[bytes]:
-    """Stream the records as CSV. An error breaks the connection, so that no client takes a part for the whole file."""
-    yield _lines([_COLUMNS]).encode("utf-8-sig")  # Excel needs the BOM to read UTF-8.
-    async for acts in batches:
-        if acts:
-            yield _lines(map(_row, acts)).encode()
-
-
 def _row(act: Act) -> tuple[object, ...]:
-    return act.id, act.at, *map(as_cell, _texts(act)), as_json_cell(act.values) if act.values else ""
-
-
-def _lines(rows: Iterable[Iterable[object]]) -> str:
-    csv.writer(text := io.StringIO()).writerows(rows)
-    return text.getvalue()
+    return act.id, act.at, *_texts(act), as_json_cell(act.values) if act.values else ""

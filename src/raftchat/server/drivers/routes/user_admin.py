@@ -5,33 +5,37 @@ Does not know registration (`own_account.py`) or sessions (`sessions.py`).
 
 from __future__ import annotations
 
+from collections.abc import AsyncIterator
 from typing import Annotated
 from urllib.parse import urlencode
 
-from msgspec import UNSET, UnsetType
+from msgspec import UNSET, UnsetType, to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts import account_commands as commands
-from raftchat.chat.accounts.account_commands import By, Role
+from raftchat.chat.accounts.account_commands import By, Role, SessionKind
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.commands import Command
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.usage import day_of, day_text
 from raftchat.server.core.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
-from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.access.respond import csv_response, json_response, no_content
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
+from raftchat.server.core.http.csv_file import Rows, format_parameter, json_or_csv, wants_csv
 from raftchat.server.core.http.passwords import ChosenPassword
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.query import user_of_segment
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.services.web_sessions import listed
-from raftchat.server.core.views.accounts import AccountShape, EndOfAccess, end_of_access
+from raftchat.server.core.views.accounts import AccountShape, Day, EndOfAccess, end_of_access
 from raftchat.server.drivers.routes.directory import CONTAINS, find_accounts
 from raftchat.server.drivers.routes.end_of_access import ABOUT_UNTIL, Until, checked_end_ms
 from raftchat.server.drivers.routes.request import query_of
@@ -41,6 +45,12 @@ declare("has_sole_rooms", Kind(409, False, "Private rooms would be erased with t
 _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
 _GRANTS = "`GET /users/{user}/grants` tells what else stops, and what goes on working."
 _NEEDS_LOGIN = "An API token cannot do this to an administrator."
+_COLUMNS = (
+    *("User", "DisplayName", "Title", "Email", "ConfirmedEmail", "Role", "Bot", "Disabled", "Until", "SecondFactor"),
+    *("Sessions", "CreatedAt", "LastActiveOn"),
+)
+_FALSE_UNLESS_SET = {"Bot": False, "SecondFactor": False}
+_CSV_BATCH = 200
 
 
 class RenameProgress(Shape):
@@ -68,6 +78,9 @@ class AccountWithSessions(AccountShape):
         list[str] | UnsetType, Rule("Only for an external account that would get deleted rooms back: those.")
     ] = UNSET
     second_factor: Annotated[bool | UnsetType, Rule("Only if it has one.")] = UNSET
+    last_active_on: Annotated[
+        Day | UnsetType, Rule("The last day, in UTC, on which the person read a room or logged in, if one is known.")
+    ] = UNSET
 
 
 class NewRole(Shape):
@@ -94,13 +107,14 @@ async def admin_and_account(services: Services, request: Request) -> tuple[By, A
     "getUsers",
     "The accounts in order of name",
     call=None,
-    answers=api.answer(api.array(AccountWithSessions)),
+    answers=json_or_csv(api.array(AccountWithSessions)),
     errors=(400, 401, 403, 503),
     description=api.ADMINISTRATORS,
     parameters=lambda config: [
         api.limit(config.users_limit_default, config.users_limit_max),
         api.query("after", {"type": "string"}, "Only names greater than this."),
         CONTAINS,
+        format_parameter("a file of all accounts that match, whatever `limit` is."),
     ],
     access=api.Access.GUESTS,
 )
@@ -108,7 +122,10 @@ async def _get_users(services: Services, request: Request) -> Response:
     query = query_of(services, request)
     limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
     after, part = query.text("after", strict=True), query.text("contains") or ""
+    is_csv = wants_csv(query)
     await settled_administrator(services, caller_of(request.scope), query)
+    if is_csv:
+        return csv_response(services, "users", _COLUMNS, _cells(services, request, part, after))
     found, more = await find_accounts(services, part, after, limit, disabled=True)
     administrator(services, caller_of(request.scope))  # The right may have ended between two time slices.
     headers: Headers = []
@@ -116,6 +133,17 @@ async def _get_users(services: Services, request: Request) -> Response:
         following = urlencode({"after": found[-1].name, "limit": limit} | ({"contains": part} if part else {}))
         headers.append((b"link", f'</users?{following}>; rel="next"'.encode()))
     return json_response(services, [_shown(services, account) for account in found], headers=headers)
+
+
+async def _cells(services: Services, request: Request, part: str, after: str | None) -> AsyncIterator[Rows]:
+    slices, more = TimeSlices(services.clock_s), True
+    while more:
+        await slices.pause_if_due()
+        found, more = await find_accounts(services, part, after, _CSV_BATCH, slices, disabled=True)
+        administrator(services, caller_of(request.scope))
+        rows = (_FALSE_UNLESS_SET | to_builtins(_shown(services, account)) for account in found)
+        yield [[row.get(column, "") for column in _COLUMNS] for row in rows]
+        after = found[-1].name if found else None
 
 
 @api.Route(
@@ -195,8 +223,16 @@ def _shown(services: Services, account: Account) -> AccountWithSessions:
         second_factor=state.factors.is_on(account.id) or UNSET,
         rooms=_rooms_of(state, account) if account.is_external else UNSET,
         rooms_in_trash=(account.is_external and _rooms_in_trash(state, account)) or UNSET,
+        last_active_on=_last_active_on(state, account),
         **texts,
     )
+
+
+def _last_active_on(state: ChatState, account: Account) -> str | UnsetType:
+    """A login counts too, so that most people have a day right after the upgrade that began to record them."""
+    logins = (day_of(each.created_ms) for each in account.sessions.values() if each.kind is SessionKind.LOGIN)
+    day = max((state.usage.last_days.get(account.id, -1), *logins))
+    return UNSET if day < 0 else day_text(day)
 
 
 def _rooms_in_trash(state: ChatState, account: Account) -> list[str]:

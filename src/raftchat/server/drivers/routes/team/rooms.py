@@ -1,0 +1,125 @@
+"""`GET /team/rooms`: all rooms for administrators, with their owners and figures. It has nothing that was said in a
+private room, not even its topic."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import Counter
+from collections.abc import AsyncIterator, Callable
+from typing import Annotated
+
+import msgspec
+from msgspec import UNSET, UnsetType
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.rooms.trash import message_count
+from raftchat.chat.state import ChatState
+from raftchat.chat.team.usage import day_of, day_text
+from raftchat.server.core.access.administration import administrator, settled_administrator
+from raftchat.server.core.access.identity import caller_of
+from raftchat.server.core.access.respond import csv_response, json_response
+from raftchat.server.core.http import api
+from raftchat.server.core.http.csv_file import Rows, format_parameter, json_or_csv, wants_csv
+from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.time_slices import TimeSlices
+from raftchat.server.core.views.accounts import Day
+from raftchat.server.drivers.routes.request import query_of
+
+_COLUMNS = ("Name", "Title", "Private", "Archived", "Announcements", "Owners", "People", "Messages", "LastActiveOn")
+
+
+class TeamRoom(Shape):
+    name: str
+    private: bool
+    archived: bool
+    announcements: bool
+    owners: Annotated[list[str], Rule("Without disabled accounts.")]
+    people: Annotated[int, Rule("How many are in the room, without bots and disabled accounts.")]
+    messages: int
+    title: str | UnsetType = UNSET
+    last_active_on: Annotated[Day | UnsetType, Rule("The day of its last post, in UTC.")] = UNSET
+
+
+@api.Route(
+    "GET /team/rooms",
+    "getTeamRooms",
+    "All rooms, with their owners and figures",
+    call=api.Call("team_rooms()"),
+    answers=json_or_csv(api.array(TeamRoom), "In order of name"),
+    errors=(400, 401, 403, 503),
+    description=f"{api.ADMINISTRATORS} Private rooms are included. Direct rooms and the trash are not.",
+    parameters=[format_parameter("a file for a spreadsheet."), *api.CONSISTENCY],
+    access=api.Access.GUESTS,
+)
+async def _get_team_rooms(services: Services, request: Request) -> Response:
+    query = query_of(services, request)
+    is_csv = wants_csv(query)
+    await settled_administrator(services, caller_of(request.scope), query)
+    if is_csv:
+        return csv_response(services, "rooms", _COLUMNS, _cells(_rooms(services, request)))
+    rows = [msgspec.json.encode(room) async for room in _rooms(services, request)]
+    return json_response(services, b"[%b]" % b",".join(rows))
+
+
+async def _rooms(services: Services, request: Request) -> AsyncIterator[TeamRoom]:
+    """Raises Problem if the caller's right ends meanwhile."""
+    slices, state = TimeSlices(services.clock_s), services.replica.state
+    count_public = await _public_counter(state, slices)
+    for key in sorted(
+        (state.rooms.keys() | state.my_rooms.created.keys() | state.access.rooms.keys()) - state.directs.people.keys()
+    ):
+        await slices.pause_if_due()
+        administrator(services, caller_of(request.scope))
+        if state.is_listed(key) and key not in state.trash.rooms and not state.access.is_vacant(key):
+            yield _shown(state, key, count_public)
+
+
+async def _public_counter(state: ChatState, slices: TimeSlices) -> Callable[[bytes], int]:
+    """Return a function that counts the people in a public room, as `is_in_room` would.
+
+    Asking for each person and room takes seconds in a large team. So it counts those who are in a room by default, and
+    corrects that by the stored records.
+    """
+    records, corrections, first_records = state.my_rooms, Counter[bytes](), list[float]()
+    for id in list(state.accounts.by_id):
+        await slices.pause_if_due()
+        if not _is_counted(state, id):
+            continue
+        if id in state.externals.rooms:
+            corrections.update(key for key in state.externals.rooms[id] if records.record(id, key).joined)
+            continue
+        first_records.append(first := records.first_record.get(id, float("inf")))
+        for key, record in records.of(id):
+            corrections[key] += record.joined - (records.appeared.get(key, 0) < first)
+    first_records.sort()
+    return lambda key: len(first_records) - bisect_right(first_records, records.appeared.get(key, 0)) + corrections[key]
+
+
+def _is_counted(state: ChatState, id: int) -> bool:
+    account = state.accounts.by_id.get(id)
+    return account is not None and not account.disabled and not account.is_bot
+
+
+def _shown(state: ChatState, key: bytes, count_public: Callable[[bytes], int]) -> TeamRoom:
+    private, settings, room = state.access.rooms.get(key), state.room_settings.get(key), state.room(key)
+    owners = map(state.accounts.by_id.__getitem__, state.owners_of(key))
+    return TeamRoom(
+        key.decode(),
+        private is not None,
+        settings.archived,
+        settings.announcements,
+        sorted(owner.name for owner in owners if not owner.disabled),
+        count_public(key) if private is None else sum(_is_counted(state, id) for id in private.members),
+        message_count(state, key),
+        settings.title or UNSET,
+        UNSET if room is None else day_text(day_of(room.last_time_ms)),
+    )
+
+
+async def _cells(rooms: AsyncIterator[TeamRoom]) -> AsyncIterator[Rows]:
+    async for room in rooms:
+        kinds = room.private, room.archived, room.announcements
+        figures = room.people, room.messages, room.last_active_on or ""
+        yield [(room.name, room.title or "", *kinds, ", ".join(room.owners), *figures)]
