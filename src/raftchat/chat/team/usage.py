@@ -13,7 +13,15 @@ from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 import msgspec
 
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, AccountExported, Exported, TeamExported, TimeSetBack
+from raftchat.chat.events import (
+    OF_EVERY_PART,
+    AccountDeleted,
+    AccountExported,
+    Exported,
+    MessageMoved,
+    TeamExported,
+    TimeSetBack,
+)
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.migrations import rules
@@ -121,6 +129,11 @@ class Usage(Part):
         given = ImportUsage.parse(entry)
         self.last_days = {account: day for account, day in given.days if account in state.accounts.by_id}
         self._replace_months(state, given.months)
+
+    @on(MessageMoved)
+    def _skip_copy(self, state: ChatState, moved: MessageMoved) -> None:
+        if self._months:
+            self._counted += 1
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
