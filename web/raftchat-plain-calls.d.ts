@@ -21,7 +21,7 @@ export class PlainCalls {
    *
    * For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than 500
    * are added in steps of that many, so repeat a request that got no answer. Those who had left the room are added
-   * again. Only administrators add an external person to a public room.
+   * again.
    */
   addPeople(room: string, options?: {
     /** Names of accounts. */
@@ -34,7 +34,7 @@ export class PlainCalls {
    *
    * For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than 500
    * are added in steps of that many, so repeat a request that got no answer. Those who had left the room are added
-   * again. Only administrators add an external person to a public room.
+   * again.
    */
   addPeople(options: {
     room: string;

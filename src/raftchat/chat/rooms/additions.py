@@ -46,14 +46,9 @@ def room_refusal(state: ChatState, key: bytes, by: int) -> str | None:
     return "last_owner" if key in state.access.rooms and not state.owners_of(key) else None
 
 
-def person_refusal(state: ChatState, key: bytes, by: int, account: Account | None) -> str | None:
-    """Return the error code that says why `by` cannot add this account to the room, or None."""
-    if account is None:
-        return "account_not_found"
-    if account.disabled:
-        return "account_disabled"
-    opens_public_room = key not in state.access.rooms and not state.may_read(account.id, key)
-    return "admin_only" if opens_public_room and not state.accounts.may_administer(by) else None
+def person_refusal(account: Account | None) -> str | None:
+    """Return the error code that says why this account cannot be added to a room, or None."""
+    return "account_not_found" if account is None else "account_disabled" if account.disabled else None
 
 
 class Additions(Part):
@@ -70,7 +65,7 @@ class Additions(Part):
         if accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
         ids = list(dict.fromkeys(given.accounts))
-        of_people = (person_refusal(state, key, given.by, accounts.by_id.get(id)) for id in ids)
+        of_people = (person_refusal(accounts.by_id.get(id)) for id in ids)
         if refusal := room_refusal(state, key, given.by) or next(filter(None, of_people), None):
             return refusal
         as_admin = not state.owns(given.by, key)

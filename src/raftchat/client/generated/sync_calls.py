@@ -76,7 +76,7 @@ class SyncPlainCalls:
 
         For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than
         500 are added in steps of that many, so repeat a request that got no answer. Those who had left the room
-        are added again. Only administrators add an external person to a public room.
+        are added again.
 
         - `users`: Names of accounts.
         - `everybody`: `true`, in place of `Users`: all enabled members and administrators. No bot or external

@@ -30,7 +30,6 @@ from raftchat.server.drivers.routes.request import room_of
 _ABOUT_PERSON = {
     "account_not_found": "There is no account {name}. Nobody was added.",
     "account_disabled": "The account {name} is disabled. Nobody was added.",
-    "admin_only": "Only administrators add an external person, such as {name}, to a public room. Nobody was added.",
 }
 
 
@@ -55,7 +54,7 @@ class AddedPeople(Shape):
     description=(
         "For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than"
         f" {PEOPLE_MAX} are added in steps of that many, so repeat a request that got no answer. Those who had left the"
-        " room are added again. Only administrators add an external person to a public room."
+        " room are added again."
     ),
     body=api.json_body(NewPeople),
 )
@@ -77,7 +76,7 @@ async def _add_people(services: Services, request: Request) -> Response:
     slices, missing, added = TimeSlices(services.clock_s), dict[int, None](), 0
     for each in list(state.accounts.by_id.values()) if new.users is UNSET else new.users:
         await slices.pause_if_due()
-        account = _named(services, key, by.account, each) if isinstance(each, str) else each
+        account = _named(services, each) if isinstance(each, str) else each
         if new.everybody and (account.disabled or account.is_bot or account.is_external):
             continue
         # Somebody who is in a public room only by default is hidden from external people, so they are added too.
@@ -92,11 +91,11 @@ async def _add_people(services: Services, request: Request) -> Response:
     return json_response(services, AddedPeople(added))
 
 
-def _named(services: Services, key: bytes, by: int, name: str) -> Account:
-    """Raises Problem, which names the account, unless `by` may add it to the room."""
+def _named(services: Services, name: str) -> Account:
+    """Raises Problem, which names the account, if it cannot be added."""
     state = services.replica.state
     account = state.accounts.resolve(name) if len(name) <= services.config.name_size_max_bytes else None
-    if refusal := person_refusal(state, key, by, account):
+    if refusal := person_refusal(account):
         raise Problem(refusal, _ABOUT_PERSON[refusal].format(name=repr(name[:80])))
     assert account is not None
     return account

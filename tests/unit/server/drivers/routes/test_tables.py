@@ -85,7 +85,7 @@ def test_nobody_is_added_if_one_person_cannot_be(company):
 
 def test_everybody_means_enabled_members_and_is_added_in_steps(company, monkeypatch):
     company.must("POST", "/team/bots", Name="robot", InvitedOnly=True)
-    company.must("PUT", "", Closed=True)
+    company.must("PUT", "/team/profile", Closed=True)
     company.must("POST", "/users", User="guest", Password="a long password", Role="external")
     company.must("POST", "/users/dan/disable")
     monkeypatch.setattr(route, "PEOPLE_MAX", 1)
