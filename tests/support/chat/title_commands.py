@@ -25,7 +25,8 @@ def about_titles(random: Random, state: ChatState, key: bytes) -> list[Command]:
 def about_merging(random: Random, state: ChatState, key: bytes, account: int) -> list[Command]:
     """The steps of a merge into any room, by the account or by somebody who may well have the right."""
     into = random.choice(sorted({*state.rooms, *state.access.rooms, key})).decode()
-    by = random.choice((account, *sorted(state.accounts.admins), *state.owners_of(key)))
+    admins = sorted(id for id, each in state.accounts.by_id.items() if each.is_admin)
+    by = random.choice((account, *admins, *state.owners_of(key)))
     accounts = sorted(state.accounts.by_id)[:PEOPLE_PER_ENTRY]
     return [
         BringPeople(accounts, into=into, by=by, address="").command(key),
