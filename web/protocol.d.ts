@@ -50,6 +50,9 @@ export type Feeds = {
     Withdrawn: WithdrawnFrame;
     Click: ClickFrame;
   };
+  lines: {
+    LinesVersion: LinesFrame;
+  };
   previews: {
     LinkPreviews: LinkPreviewsFrame;
   };
@@ -69,6 +72,9 @@ export type Feeds = {
   };
   notifications: {
     Notifications: NotificationsFrame;
+  };
+  own_lines: {
+    OwnLines: OwnLinesFrame;
   };
   settings: {
     Settings: OwnSettingsFrame | RoomSettingsFrame;
@@ -170,6 +176,7 @@ export type Answers = {
     "me/inbox": InboxItem[];
     "me/inbox/count": InboxCount;
     "me/inbox/rooms": UnreadRoom[];
+    "me/lines": Line[];
     "me/mail": MyMail;
     "me/mentions": Found[];
     "me/people": Profile[];
@@ -201,6 +208,7 @@ export type Answers = {
     "rooms/{}/commands": SlashCommand[];
     "rooms/{}/files": Message[];
     "rooms/{}/hooks": Hook[];
+    "rooms/{}/lines": Line[];
     "rooms/{}/members": RoomMember[];
     "rooms/{}/members/{}": RoomMember;
     "rooms/{}/messages/{}": Message;
@@ -1229,6 +1237,23 @@ export type LayoutQuestion = {
   No?: string;
 };
 
+export type Line = {
+  ID: number;
+  Kind: string;
+  At: string;
+  By?: string;
+  AsAdmin?: boolean;
+  Users?: (string | null)[];
+  Count?: number;
+  Target?: string;
+  TargetID?: number;
+};
+
+export type LinesFrame = {
+  RoomName: string;
+  LinesVersion: number;
+};
+
 export type LinkFacts = {
   InvitedBy: string;
   Rooms: string[];
@@ -1657,6 +1682,7 @@ export type MyRoom = {
   Topic?: string;
   OpenTasks?: number;
   NoteVersion?: number;
+  LinesVersion?: number;
   Private?: boolean;
   Role?: "owner" | "member" | null;
 };
@@ -1796,6 +1822,10 @@ export type OtherHistory = {
   DataDir?: string;
   IsCountStale?: boolean;
   OwnHolds?: string | null;
+};
+
+export type OwnLinesFrame = {
+  OwnLines: Record<string, unknown>[];
 };
 
 export type OwnRights = {
@@ -2102,6 +2132,7 @@ export type Room = {
   Topic?: string;
   OpenTasks?: number;
   NoteVersion?: number;
+  LinesVersion?: number;
   Direct?: string[] | null;
   Private?: boolean;
   Role?: "owner" | "member" | null;

@@ -41,6 +41,7 @@ from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
 from tests.support.chat.file_text_commands import about_file_texts
+from tests.support.chat.line_commands import about_lines
 from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.move_commands import orders_to_move
 from tests.support.chat.note_commands import about_notes
@@ -147,6 +148,9 @@ class RoomClient(Client):
             self.tries.append(batch[-1])
             change = random.choice(about_owners(random, state, self._room().encode(), session[0]))
             batch.append(Post(len(self.tries) + 1, record=pack(*change)))
+            self.tries.append(batch[-1])
+            line = random.choice(about_lines(random, self._room().encode(), self._room().encode(), session[0]))
+            batch.append(Post(len(self.tries) + 1, record=pack(*line)))
             self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)

@@ -66,7 +66,6 @@ class Space(IntEnum):
 
     LINE = 106
     PEOPLE_OF_LINE = 107
-    LINES_OF_ROOM = 108
 
     REDIRECT = 109
     ORIGINALS_OF_COPY = 110

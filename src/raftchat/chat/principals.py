@@ -73,6 +73,13 @@ def session_of(state: ChatState, entry: Entry) -> Session | None:
     return state.accounts.sessions_by_id.get(id) if kind == Kind.SESSION else None
 
 
+def manager_of(state: ChatState, entry: Entry) -> int:
+    """Return the ID of the account that wrote the entry as an administrator or an owner, or 0."""
+    id, kind = divmod(in_meta(entry.meta), 1 << _KIND_BITS)
+    session = state.accounts.sessions_by_id.get(id) if kind == Kind.MANAGER else None
+    return session.account.id if session else 0
+
+
 def hook_of(entry: Entry) -> int:
     """Return the ID of the incoming hook by whose right the entry was written, or 0."""
     id, kind = divmod(in_meta(entry.meta), 1 << _KIND_BITS)

@@ -99,6 +99,7 @@ from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.rooms import Rooms
 from raftchat.chat.rooms.sections import Sections
 from raftchat.chat.rooms.settings import SettingsOfRooms
+from raftchat.chat.rooms.signs import Signs
 from raftchat.chat.rooms.topics import Topics
 from raftchat.chat.rooms.trash import Trash
 from raftchat.chat.schedule.clock import Clock
@@ -222,6 +223,7 @@ class ChatState:
     handovers: Handovers
     additions: Additions
     usage: Usage
+    signs: Signs
     migrations: Migrations
 
     def __init__(self) -> None:

@@ -24,6 +24,7 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.errors import EntryFailed, NewerState
 from raftchat.chat.events import AccountExported, Exported, MessageExported, RoomExported, TeamExported
 from raftchat.chat.messages.rendering import render_messages
+from raftchat.chat.rooms.lines import account_key
 from raftchat.chat.rooms.visibility import people_seen_by
 from raftchat.chat.settings.declared import PersonSettings, RoomSettings, TeamSettings
 from raftchat.chat.state import ChatState
@@ -34,6 +35,7 @@ from raftchat.datadir.files import sync_directory
 from raftchat.import_export.exported_files import NO_ACCESS, BucketAccess, ExportedFiles
 from raftchat.import_export.jsonl import VERSION
 from raftchat.import_export.left_out import left_out_of, losses_in
+from raftchat.import_export.lines import exported_lines
 from raftchat.import_export.model import Counts, Loss
 from raftchat.import_export.passwords import private_opener
 
@@ -225,9 +227,12 @@ class _Export:
         team = self._line(TeamExported(head, self._is_whole, self._copy))
         yield {name: value for name, value in team.items() if name != "Groups" or self._people is None}
         for one in sorted(self._accounts(), key=lambda account: account.name):
-            yield self._line(AccountExported({"Account": one.name}, self._is_whole, self._copy, one.id))
+            own = self._lines_of(account_key(one.id)) if self._is_whole else {}
+            yield self._line(AccountExported({"Account": one.name}, self._is_whole, self._copy, one.id)) | own
         for key in self._keys:
-            yield self._line(RoomExported({"Room": key.decode()}, self._is_whole, self._copy, key))
+            yield self._line(RoomExported({"Room": key.decode()}, self._is_whole, self._copy, key)) | self._lines_of(
+                key
+            )
         total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
         done = 0
         on_progress(0, size_bytes)
@@ -238,6 +243,12 @@ class _Export:
                 on_progress(size_bytes * done // total, size_bytes)
         if done != total:
             raise CorruptFile("log", f"it holds {done} of {total} messages; `raft-chat verify` tells more")
+
+    def _lines_of(self, key: bytes) -> dict[str, Any]:
+        """Return the field `Lines` of a room or an account, if it has any."""
+        sees_person = (self._state.accounts.by_id if self._people is None else self._people).__contains__
+        lines = exported_lines(self._state, self._reader, key, sees_person, self._key_set.__contains__)
+        return {"Lines": lines} if lines else {}
 
     def _reserved_names(self) -> Iterator[dict[str, Any]]:
         """The names without a room that are still private, or have settings. Only a whole export may tell them."""

@@ -25,6 +25,7 @@ from raftchat.common.units import rfc3339
 from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.built_in_calls import add_call_settings
 from raftchat.import_export.history import History
+from raftchat.import_export.lines import add_lines
 from raftchat.import_export.link_previews import add_preview_settings
 from raftchat.import_export.model import Emoji, Group, Lose, Room, Scheduled, Team
 from raftchat.import_export.new_log import NewLog
@@ -48,6 +49,7 @@ class Extras:
         for source, key, room in self._roster.described:
             self._add_topic(source, key, room)
         add_notes(self._log, self._roster, self._history.links, self._lose)
+        add_lines(self._log, staging, self._roster, self._history, self._lose)
         add_sections(self._log, staging, self._roster, self._lose)
         for source, group in staging.items(Group):
             if why := self._add_group(source, group):

@@ -41,6 +41,7 @@ from raftchat.import_export.model import (
     GoneMessage,
     Group,
     Item,
+    Line,
     Loss,
     Member,
     Message,
@@ -135,6 +136,7 @@ class JsonlReader:
                 person.is_cluster = bool(bot.get("Cluster"))
             yield person
             yield from (_scheduled(person.name, each) for each in line.get("Scheduled") or ())
+            yield from _lines(line, account=person.name)
             line.require_all_read()
         elif _is_room(line):
             try:
@@ -234,8 +236,17 @@ def _room(line: Fields, *, is_strict: bool) -> Iterator[Item]:
         if room.kind == "public" and not member.starred and notify == "mentions":
             member.by_default = None if is_old and member.joined else bool(one.get("ByDefault"))
         yield member
+    yield from _lines(line, room=room.ref)
     if is_strict:
         line.require_all_read()
+
+
+def _lines(owner: Fields, *, room: str = "", account: str = "") -> Iterator[Line]:
+    for one in map(Fields, owner.get("Lines") or ()):
+        what = text(one["Kind"]), max(1, _ms(one["At"])), text(one.get("By")), [*map(text, one.get("Users") or ())]
+        place = str(one.get("After") or ""), text(one.get("Target")), str(one.get("TargetID") or "")
+        count = max(0, min(int(one.get("Count") or 0), 2**53))
+        yield Line(room, account, *what, bool(one.get("AsAdmin")), *place, count)
 
 
 def _described_room(line: Fields) -> Room:

@@ -27,7 +27,7 @@ _MESSAGE = (
 )
 _ROOM = (
     "Room Kind Private Notes Note Topic Retention RetentionByOwner Creator ArchivedByCreator Owners Members"
-    " DeletedMembers Aliases " + " ".join(RoomSettings.fields())
+    " DeletedMembers Aliases Lines " + " ".join(RoomSettings.fields())
 )
 _USED = {
     name.lower(): frozenset(fields.lower().split())
@@ -36,6 +36,7 @@ _USED = {
         "Files Avatar Logo Picture": _FILE,
         "Room ReservedNames": _ROOM,
         "Members": "User Owner Joined Starred Notify ByDefault",
+        "Lines": "Kind At By Users AsAdmin After Count Target TargetID",
         "Note": "Text User ChangedAt",
         "Hook": "ID Icon IconURL Mail",
         "Reactions": "Emoji Users Count",

@@ -183,6 +183,24 @@ class Room:
 
 
 @dataclass(slots=True)
+class Line:
+    """Of the room with this `ref`, or else of the account with this name."""
+
+    room: str
+    account: str
+    kind: str
+    time_ms: int
+    by: str
+    users: list[str]
+    as_admin: bool
+    after: str
+    """The `ref` of the message before it."""
+    target: str
+    target_ref: str
+    count: int
+
+
+@dataclass(slots=True)
 class RoomName:
     """A current or former name of a room. Slack's old links to messages have it in place of the room's ID."""
 
@@ -360,6 +378,7 @@ Item = (
     Team
     | Person
     | Room
+    | Line
     | RoomName
     | Member
     | Message

@@ -33,6 +33,7 @@ from raftchat.import_export.model import (
     Deletion,
     Emoji,
     Item,
+    Line,
     Loss,
     Message,
     Person,
@@ -147,6 +148,9 @@ class Staging:
             item.link_preview = self._preview(source, reader, item.link_preview, f"{item.user}'s scheduled message")
             item.files = [self._file(source, reader, file, f"{item.user}'s scheduled message") for file in item.files]
             self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, item.room, item.ref))
+        elif isinstance(item, Line):
+            places = (source, item.room, item.after), (source, item.target, item.target_ref)
+            self._db.executemany("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", places)
         row = type(item).__name__, source, orjson.dumps(item)
         self._db.execute("INSERT OR IGNORE INTO items VALUES (?, ?, ?)", row)
 

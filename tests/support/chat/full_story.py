@@ -68,6 +68,7 @@ from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
 from tests.support.chat.file_text_commands import about_file_texts
 from tests.support.chat.identity_commands import about_externals, about_factors, about_suspensions
+from tests.support.chat.line_commands import about_lines
 from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.move_commands import next_copies, orders_to_move, principal_of_copy
 from tests.support.chat.note_commands import about_notes
@@ -180,6 +181,7 @@ class FullStory(Story):
         groups += [lambda: about_owners(random, self.state, self.key, self.account)] * 2 * (level >= 7)
         groups += [lambda: about_titles(random, self.state, self.key)] * 2 * (level >= 7)
         groups += [lambda: about_merging(random, self.state, self.key, self.account)] * (level >= 7)
+        groups += [lambda: about_lines(random, self.key, self.key, self.account)] * (level >= 7)
         groups += [lambda: about_file_texts(random, self.state, self.key)] * 2 * (level >= 7)
         groups += [self._renames] * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)

@@ -124,6 +124,7 @@ SETTINGS = {
     "Pin.on": both(Brought("messages/0/Pinned")),
     "SetTask.state,assignee,author,replaces ImportTask.state,assignee,author,maker RemoveTask": both(LACKS),
     "SetNote.text,replaces,changed_ms": both(LACKS),  # Slack's canvases are no notes: `test_canvases.py`.
+    "ImportLine.at,what,time_ms,people,as_admin,target,message,count": both(LACKS),
     "Save.on": (LACKS, Brought("messages/0/SavedBy", ["zoe"])),
     "BeginThread.accounts MarkThread.following": both(Brought("messages/0/FollowedBy")),
     # The team

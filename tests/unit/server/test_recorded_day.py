@@ -45,7 +45,7 @@ from raftchat.server.jobs.urgent import Ringing
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.worker import Worker, running
 
-FLAGS = "tasks conversation settings presence pictures team people me saved threads inbox ephemeral"
+FLAGS = "tasks conversation settings presence pictures team people me saved threads inbox ephemeral lines own_lines"
 EVERYTHING = "&".join(f"{flag}=true" for flag in FLAGS.split())
 TEXT = 'a "quoted" \\ / ü \U0001f600'
 TOKENS = {name: new_token(name.encode().ljust(32)) for name in ("ada", "bob", "script", "robot")}

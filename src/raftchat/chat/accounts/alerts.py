@@ -49,9 +49,14 @@ class Alert(StrEnum):
     SUSPENDED = "disable by sign-on"
     """The provider kept refusing the person. Only administrators get this alert. From feature level 6 on."""
     GRANTS_SUSPENDED = "suspend grants"
-    """By a reset. From feature level 7 on."""
+    """By a reset. From feature level 7 on, as are those below."""
     RENAMED = "rename account"
-    """From feature level 7 on."""
+    TOKEN_MADE = "get token"
+    """The detail is the administrator's ID, as it is for the next two."""
+    PASSWORD_SET = "get password"
+    RESET_LINK_MADE = "get reset link"
+    ROOM_ENTERED = "enter room"
+    """The detail has the IDs of the administrator and of the readers with commas between, a space, and the room."""
 
 
 class Alerting(NamedTuple):

@@ -70,6 +70,9 @@ class Grantors(Part):
     def rows(self) -> Iterable[Made]:
         return (made for account in sorted(self._rows) for made in self._rows[account])
 
+    def of_account(self, account: int) -> Iterable[Made]:
+        return self._rows.get(account, ())
+
     def of_token(self, account: int, session: int) -> int | None:
         """As `Made.by`. None: the account began the session itself."""
         rows = self._rows.get(account, ())

@@ -180,6 +180,15 @@ class ResetLink(NamedTuple):
         return not (self.is_own or accounts.may_administer(self.by))
 
 
+class ResetLinkMade(NamedTuple):
+    """An event."""
+
+    account: int
+    by: int
+    entry: Entry
+    address: str
+
+
 class ResetLinks(Part):
     member = "ResetLinks"
     unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Exported)
@@ -275,6 +284,7 @@ class ResetLinks(Part):
         self._add(given.digest, link)
         what = ASKED_BY_ANYBODY if link.is_own else "mail reset link" if mailed_to else "create reset link"
         _audit(state, entry, given.by, given.address, what, account.id, given.expires_ms, is_own=link.is_own)
+        state.tell(ResetLinkMade(account.id, given.by, entry, given.address))
         return None
 
     def _revoke(self, state: ChatState, entry: Entry, given: RevokeLink) -> str | None:

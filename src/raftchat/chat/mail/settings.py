@@ -13,6 +13,7 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, Exported, Restored, TeamExported, TurnedOn
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.lines import EVERYBODY, LineKind, account_key
 from raftchat.chat.values import Filled, Omittable, Positive, Requested
 
 if TYPE_CHECKING:
@@ -147,6 +148,8 @@ class MailSettings(Part):
         is_new = (after.url, after.chat_url, True) != (before.url, before.chat_url, before.is_on)
         if after.is_on and is_new and (self.salt or state.accounts.admins > 1):
             state.tell(Alerting(0, Alert.MAIL_SERVER_SET, entry, given.address, f"{after.url} {after.chat_url}"))
+        if after.is_on and after.has_texts and (after.url, True, True) != (before.url, before.is_on, before.has_texts):
+            state.lines.add(state, account_key(EVERYBODY), entry, LineKind.MAIL_SERVER, given.by, as_admin=True)
 
     @on(Restored)
     def _fall_silent(self, state: ChatState, restored: Restored) -> None:

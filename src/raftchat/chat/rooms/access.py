@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat.accounts.account_commands import IMPORT_ADDRESS
 from raftchat.chat.accounts.accounts import Account, Accounts
 from raftchat.chat.audit.audit import Audit
 from raftchat.chat.audit.record import AuditRecord, Values
@@ -46,6 +47,7 @@ from raftchat.chat.rooms.access_commands import (
     RoomRole,
     SetMember,
 )
+from raftchat.chat.rooms.lines import LineKind
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.visibility import people_of_public
 from raftchat.chat.values import Natural
@@ -161,7 +163,11 @@ class Access(Part):
             return "room_in_trash" if members_after is None else _change_in_trash(state, entry, members_after)
         was_private, was_vacant = key in self.rooms, self.is_vacant(key)
         members_before = len(self.rooms[key].members) if was_private else 0
-        refusal = self._change(state, entry)
+        given, was_public = RoomAct.parse(entry), not was_private and state.is_listed(key)
+        as_admin = not state.owns(given.by, key)
+        refusal = self._change(state, entry, given)
+        if refusal is None and given.address != IMPORT_ADDRESS:
+            self._leave_line(state, entry, given, members_before, was_public=was_public, as_admin=as_admin)
         if self.is_vacant(key) and not was_vacant:
             state.rooms.remove(state, key)
         elif was_vacant and key in self.rooms and not self.is_vacant(key):
@@ -169,14 +175,30 @@ class Access(Part):
             state.rooms.discard_messages(state, key)
         members = self.rooms[key].members if key in self.rooms else None
         state.tell(ReadersChanged(key, members, was_private, entry.index))
-        if len(members or ()) > members_before and isinstance(given := RoomAct.parse(entry), SetMember):
+        if len(members or ()) > members_before and isinstance(given, SetMember):
             state.tell(Joined(key, given.account, entry))
         return refusal
 
-    def _change(self, state: ChatState, entry: Entry) -> str | None:
+    def _leave_line(
+        self, state: ChatState, entry: Entry, given: RoomAct, members_before: int, *, was_public: bool, as_admin: bool
+    ) -> None:
+        key, by = entry.key, given.by
+        members = self.rooms[key].members if key in self.rooms else {}
+        if len(members) == members_before:
+            return
+        if isinstance(given, SetMember | RemoveMember):
+            is_in = given.account in members
+            state.signs.note_members(state, key, entry, by, given.account, is_in=is_in, as_admin=as_admin)
+        elif isinstance(given, OpenToAll):
+            state.lines.add(state, key, entry, LineKind.MADE_PUBLIC, by, as_admin=as_admin)
+        else:
+            if was_public:
+                state.lines.add(state, key, entry, LineKind.MADE_PRIVATE, by, as_admin=as_admin)
+            state.signs.note_tokens(state, key, entry, members)
+
+    def _change(self, state: ChatState, entry: Entry, given: RoomAct) -> str | None:
         key, time_ms, accounts = entry.key, entry.time_ms, state.accounts
-        given, room = RoomAct.parse(entry), state.listed_room(key)
-        by = given.by
+        by, room = given.by, state.listed_room(key)
         requester = accounts.by_id.get(by)
         if requester is not None and requester.disabled:
             requester = None
@@ -266,12 +288,15 @@ class Access(Part):
         self._journal.note(AccessChanged(key, members))
         return None
 
-    def admit(self, state: ChatState, key: bytes, time_ms: int, account: Account) -> None:
-        """Add an invited account to a private room, also in the trash, if the room has an owner and there is space."""
+    def admit(self, state: ChatState, key: bytes, entry: Entry, account: Account, by: int) -> None:
+        """Add an account that `by` has invited to a private room, also in the trash, if the room has an owner and there
+        is space."""
         if (in_trash := state.trash.changeable_members(state, key)) is None:
-            self._set_member(key, time_ms, account, RoomRole.MEMBER, state.accounts)
+            self._set_member(key, entry.time_ms, account, RoomRole.MEMBER, state.accounts)
         elif _has_owner_without(in_trash, account, state.accounts):
-            in_trash[account.id] = Member(RoomRole.MEMBER, time_ms)
+            in_trash[account.id] = Member(RoomRole.MEMBER, entry.time_ms)
+        if account.id in (members := in_trash or self.rooms[key].members):
+            state.lines.add(state, key, entry, LineKind.INVITED, by, (account.id,), as_admin=not _is_owner(members, by))
 
     def _set_member(
         self, key: bytes, time_ms: int, target: Account | None, role: RoomRole, accounts: Accounts
@@ -440,6 +465,10 @@ def _kept(state: ChatState, key: bytes, given: MakePrivate) -> list[int]:
     return people_of_public(state, key) if given.keep else []
 
 
+def _is_owner(members: Mapping[int, Member], account: int) -> bool:
+    return account in members and members[account].role is RoomRole.OWNER
+
+
 def _has_owner_without(members: Mapping[int, Member], target: Account, accounts: Accounts) -> bool:
     """Whether a room has an owner besides `target`. If `target` is an enabled owner, the other must be too."""
     owners = [id for id, member in members.items() if member.role is RoomRole.OWNER]
@@ -458,6 +487,7 @@ def _change_in_trash(state: ChatState, entry: Entry, members: dict[int, Member])
     if (target := accounts.by_id.get(given.account)) is None:
         return "account_not_found"
     before, has_other_owner = members.get(target.id), _has_owner_without(members, target, accounts)
+    as_admin = not _is_owner(members, given.by)
     if isinstance(given, SetMember):
         if target.disabled:
             return "account_disabled"
@@ -469,6 +499,8 @@ def _change_in_trash(state: ChatState, entry: Entry, members: dict[int, Member])
         return "last_owner"
     else:
         members.pop(target.id, None)
+    if (is_in := target.id in members) != (before is not None):
+        state.signs.note_members(state, key, entry, given.by, target.id, is_in=is_in, as_admin=as_admin)
     name = accounts.by_id[given.by].name if given.by in accounts.by_id else ""
     state.audit.append(AuditRecord(entry.index, entry.time_ms, name, given.address, *_audit_text(given, key, target)))
     state.tell(ReadersChanged(key, members, was_private=True, entry_index=entry.index))

@@ -100,7 +100,11 @@ class Directs(Part):
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key = entry.key
         was_private = key in state.access.rooms
+        people = tuple(OpenDirect.parse(entry).accounts)
+        was_open = people in self._keys and not state.access.is_vacant(self._keys[people])
         refusal = self._open(entry, state.accounts, state.access, name_in_use=state.is_listed(key))
+        if refusal is None and not was_open:
+            state.signs.note_tokens(state, self._keys[people], entry, people)
         if refusal is None and key in self.people:
             # Somebody may have joined the unused name, for a post that never came.
             state.tell(ReadersChanged(key, state.access.rooms[key].members, was_private, entry.index))

@@ -1,29 +1,40 @@
-"""The *lines* of rooms: who came to read a private room or left it, and what was moved or merged.
+"""*Lines*: who came to read a private room or left it, who had a way into an account, and what was moved or merged.
 
 A line is no message. The entry that causes it writes it as a row when it is applied, so no request can leave it out,
-and nothing removes it but the end of its room. It holds account IDs and no text. Each reader gets only the names that
-they may know (`server/core/views/lines.py`).
+and nothing removes it but the end of its room or account. It holds account IDs and no text. Only an import has a
+command for one (kind 164). `signs.py` decides which changes of rights leave a line.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from enum import IntEnum
-from typing import TYPE_CHECKING, NamedTuple
+from itertools import takewhile
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
 
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, RoomRemoved
+from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, RoomRemoved
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.migrations import rules
-from raftchat.chat.part import TablePart, on
+from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.salvage import SalvageSource
+from raftchat.chat.values import Natural, Positive, Value
+from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
+
+KIND_LINE = 164
+EVERYBODY = 0
+"""In place of an account, for a line that concerns all accounts."""
+_IMPORTED = 256
+"""An imported line's slot is this plus its entry's index. Any other's is its kind."""
 
 
 class LineKind(IntEnum):
@@ -44,11 +55,25 @@ class LineKind(IntEnum):
     """`count` messages were moved to `target`, where the first is `message`."""
     MERGED = 10
     """The room was merged into `target`."""
+    HOOK = 11
+    """An outgoing hook sends the room's messages to another server."""
+    TOKEN = 12
+    """`by` has made an API token of the people's accounts."""
+    PASSWORD = 13
+    """`by` has chosen the account's password."""
+    RESET_LINK = 14
+    """`by` has made a reset link for the account."""
+    RESET = 15
+    """A reset link that `by` has made was used."""
+    BOT = 16
+    """`by` has given the bot new tokens, or other URLs for its events."""
+    MAIL_SERVER = 17
+    """`by` has chosen the server that gets the mails with the texts of missed messages."""
 
 
 class Line(NamedTuple):
     id: int
-    """Its place among the room's messages: the index of its entry, or the ID of the message that it stands for."""
+    """It stands after the messages up to this ID. Mostly it is the index of its entry."""
     kind: LineKind
     time_ms: int
     by: int
@@ -59,32 +84,62 @@ class Line(NamedTuple):
     """The key of another room. Empty if that room was removed since."""
     message: int = 0
     count: int = 0
+    slot: int = 0
+    """Tells the lines of one ID apart."""
+
+
+class ImportLine(Value):
+    """Its key is the room's. A line of an account has an empty one."""
+
+    kind, in_room = KIND_LINE, None
+    at: Positive
+    what: LineKind
+    time_ms: Natural
+    by: Natural = 0
+    people: tuple[Natural, ...] = ()
+    as_admin: bool = False
+    target: str = ""
+    message: Natural = 0
+    count: Natural = 0
+    account: Natural = 0
 
 
 class LineWritten(NamedTuple):
     """An event: a room has a new line, or one of its lines has changed."""
 
     key: bytes
-    id: int
+
+
+class AccountLineWritten(NamedTuple):
+    """An event: an account, or `EVERYBODY`, has a new line."""
+
+    account: int
+
+
+def account_key(account: int) -> bytes:
+    """The key under which an account has its lines. No room's name has a control character."""
+    return b"\0%d" % account
 
 
 class Lines(TablePart):
-    spaces = range(106, 109)
-    # A deleted account's ID names nobody. Its lines stay, or deleting an account would hide that it has read a room.
-    unaffected_by = tuple(event for event in OF_EVERY_PART if event is not RoomRemoved)
+    member = "Lines"
+    spaces = range(106, 108)
+    # An export asks `described` itself, because it knows what its reader may see.
+    unaffected_by = tuple(event for event in OF_EVERY_PART if event not in (RoomRemoved, AccountDeleted))
 
     def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
         super().__init__(journal, table, dead)
         self._lines = Keyspace(table, Space.LINE)
-        """Room key, ID, kind → time, by, as an administrator, target, its `since`, message, count."""
+        """Key, ID, slot → kind, time, by, as an administrator, target, the target's `_since`, message, count."""
         self._people = Keyspace(table, Space.PEOPLE_OF_LINE)
-        """Room key, ID, kind, account."""
-        self._rooms = Keyspace(table, Space.LINES_OF_ROOM)
-        """Room key → the entry that last changed its lines, and `since`: the first entry that made it a target.
-        By `since`, a line tells its target from a later room of the same name."""
+        """Key, ID, slot, account."""
+        self._changed: dict[bytes, int] = {}
+        """By key, the entry that last wrote one of its lines, in ascending order."""
+        self._since: dict[bytes, int] = {}
+        """By room key, the first entry that made it a target. So a line tells its target from a later namesake."""
 
     def __bool__(self) -> bool:
-        return any(self._rooms.scan())
+        return bool(self._changed or self._since)
 
     def add(
         self,
@@ -101,60 +156,102 @@ class Lines(TablePart):
         count: int = 0,
         at: int = 0,
     ) -> None:
-        """Write a line while `entry` is applied. `at`: its ID, if that is not the entry's index.
+        """Write a line while `entry` is applied. `by`: as `By.account`. `at`: its ID, if that is not the entry's index.
 
         A line of the same ID and kind is replaced, but keeps its people. So a job can count on in one line.
         """
         if rules.LINES.holds(state):
-            line = Line(at or entry.index, kind, entry.time_ms, by, as_admin, target, message, count)
+            line = Line(at or entry.index, kind, entry.time_ms, max(by, 0), as_admin, target, message, count, kind)
             self._write(key, line, people, entry.index)
 
-    def _write(self, key: bytes, line: Line, people: Iterable[int], entry_index: int) -> None:
-        id, kind, time_ms, by, as_admin, target, message, count = line
-        since = 0
-        if target:
-            changed, since = self._of_room(target)
-            self._rooms.put((target,), (changed, since := since or entry_index))
-        self._lines.put((key, id, kind), (time_ms, by, as_admin, target, since, message, count))
-        for account in people:
-            self._people.put((key, id, kind, account))
-        self._rooms.put((key,), (entry_index, self._of_room(key)[1]))
-        self._journal.note(LineWritten(key, id))
+    @command(KIND_LINE, since_level=7, may_change_rights=False)
+    def _import(self, state: ChatState, entry: Entry) -> str | None:
+        given = ImportLine.parse(entry)
+        if entry.key and (not state.is_listed(entry.key) or state.access.is_vacant(entry.key)):
+            return "room_not_found"
+        if not entry.key and given.account not in state.accounts.by_id:
+            return "account_not_found"
+        target = key if state.is_listed(key := given.target.encode()) else b""
+        what = given.what, min(given.time_ms, TIME_MAX_MS), given.by, given.as_admin
+        line = Line(min(given.at, entry.index), *what, target, given.message, given.count, _IMPORTED + entry.index)
+        self._write(entry.key or account_key(given.account), line, given.people, entry.index)
+        return None
 
-    def _of_room(self, key: bytes) -> tuple[int, int]:
-        changed, since = self._rooms.get(key) or (0, 0)
-        return changed, since
+    def _write(self, key: bytes, line: Line, people: Iterable[int], entry_index: int) -> None:
+        id, kind, time_ms, by, as_admin, target, message, count, slot = line
+        since = self._since.setdefault(target, entry_index) if target else 0
+        self._lines.put((key, id, slot), (kind, time_ms, by, as_admin, target, since, message, count))
+        for account in people:
+            self._people.put((key, id, slot, account))
+        self._changed.pop(key, None)
+        self._changed[key] = entry_index
+        self._journal.note(LineWritten(key) if key[0] else AccountLineWritten(int(key[1:])))
 
     def last_change(self, key: bytes) -> int:
         """The entry that last wrote a line of the room, or 0."""
-        return self._of_room(key)[0]
+        return self._changed.get(key, 0)
+
+    def changed_after(self, index: int) -> list[bytes]:
+        """The keys of the rooms whose lines have changed after this entry."""
+        return [key for key in takewhile(lambda key: self._changed[key] > index, reversed(self._changed)) if key[0]]
 
     def within(self, key: bytes, ids: range, *, reverse: bool = False) -> Iterator[Line]:
-        """Yield the room's lines whose IDs are among `ids`, oldest first."""
+        """Yield the lines whose IDs are among `ids`, oldest first."""
         rows = self._lines.scan(key, start=(ids.start,), stop=(ids.stop,), reverse=reverse)
-        for id, kind, time_ms, by, as_admin, target, since, message, count in rows:
-            is_there = since and self._of_room(target)[1] == since
-            leads_to = (target, message) if is_there else (b"", 0)
-            yield Line(id, LineKind(kind), time_ms, by, bool(as_admin), *leads_to, count)
+        for id, slot, kind, time_ms, by, as_admin, target, since, message, count in rows:
+            leads_to = (target, message) if self._since.get(target) == since else (b"", 0)
+            yield Line(id, LineKind(kind), time_ms, by, bool(as_admin), *leads_to, count, slot)
 
     def people(self, key: bytes, line: Line) -> list[int]:
         """The accounts that the line is about, besides `by`. Some may be deleted by now."""
-        return [account for (account,) in self._people.scan(key, line.id, line.kind)]
+        return [account for (account,) in self._people.scan(key, line.id, line.slot)]
+
+    def described(
+        self,
+        state: ChatState,
+        key: bytes,
+        line: Line,
+        sees_person: Callable[[int], bool],
+        sees_room: Callable[[bytes], bool],
+    ) -> dict[str, Any]:
+        """A line as the API and an export have it, with only the names that its reader may know."""
+
+        def name_of(id: int) -> str | None:
+            return account.name if (account := state.accounts.by_id.get(id)) and sees_person(id) else None
+
+        shown: dict[str, Any] = {"ID": line.id, "Kind": line.kind.name.lower(), "At": rfc3339(line.time_ms).decode()}
+        more = {"By": name_of(line.by), "AsAdmin": line.as_admin, "Count": line.count}
+        more |= {"Users": [name_of(id) for id in self.people(key, line)]}
+        if line.target and sees_room(line.target):
+            more |= {"Target": line.target.decode(), "TargetID": line.message}
+        return shown | {name: value for name, value in more.items() if value}
 
     @on(RoomRemoved)
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
-        if self._rooms.remove(removed.key):
-            self._lines.cut(removed.key)
-            self._people.cut(removed.key)
+        self._since.pop(removed.key, None)
+        self._forget(removed.key)
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        """Its ID stays in the lines of rooms, and names nobody. Or deleting it would hide that it has read a room."""
+        self._forget(account_key(deleted.account))
+
+    def _forget(self, key: bytes) -> None:
+        if self._changed.pop(key, None):
+            self._lines.cut(key)
+            self._people.cut(key)
 
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
-        for key, *value in source.rows(Space.LINES_OF_ROOM):
-            self._rooms.put((key,), tuple(value))
-        for key, id, kind, *value in source.rows(Space.LINE):
-            self._lines.put((key, id, kind), tuple(value))
-            changed, since = self._of_room(key)
-            self._rooms.put((key,), (max(changed, id), since))
+        for key, id, slot, *value in source.rows(Space.LINE):
+            self._lines.put((key, id, slot), tuple(value))
         for row in source.rows(Space.PEOPLE_OF_LINE):
             if self._lines.get(*row[:3]):
                 self._people.put(row)
-        return "perhaps some lines that say who entered a private room, or what was moved"
+        return "perhaps some lines that say who entered a private room, or what was moved" if self._changed else ""
+
+    def summary(self) -> Any:
+        return [[(key.decode(), index) for key, index in each.items()] for each in (self._changed, self._since)]
+
+    def load_summary(self, value: Any, state: ChatState) -> None:
+        stored = msgspec.convert(value, tuple[list[tuple[str, Positive]], list[tuple[str, Positive]]])
+        self._changed, self._since = ({state.rooms.shared_key(name): index for name, index in each} for each in stored)

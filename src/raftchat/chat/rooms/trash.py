@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat import principals
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -35,6 +36,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Member
+from raftchat.chat.rooms.lines import LineKind
 from raftchat.chat.values import Natural, Positive, Value
 from raftchat.common.units import TIME_MAX_MS
 
@@ -148,6 +150,10 @@ class Trash(Part):
             return "room_not_found"
         if isinstance(given, RestoreRoom):
             state.access.reopen(key, self.rooms.pop(key).members)
+            if trashed.members:
+                state.lines.add(
+                    state, key, entry, LineKind.RESTORED, principals.manager_of(state, entry), as_admin=True
+                )
         elif trashed.until_ms == UNDATED:
             self.rooms[key] = trashed._replace(until_ms=latest_ms + KEPT_MS)
         elif entry.time_ms >= trashed.expires_ms:

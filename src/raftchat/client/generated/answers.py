@@ -1413,6 +1413,8 @@ class Room:
     """Left out if no task is open, or you may not read the room."""
     note_version: int | None = None
     """Left out if the room has no note, or you may not read it."""
+    lines_version: int | None = None
+    """Left out if the room has no lines, or you may not read it."""
     private: bool = False
     """`true` for a private room."""
     role: str | None = None
@@ -1444,6 +1446,7 @@ class Room:
             get("Closed", False),
             get("OpenTasks"),
             get("NoteVersion"),
+            get("LinesVersion"),
             get("Private", False),
             get("Role"),
         )

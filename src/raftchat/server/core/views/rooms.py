@@ -57,6 +57,8 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
         shown["OpenTasks"] = open_tasks
     if state.notes and (version := state.notes.version(key)) and services.visibility.sees(session, key):
         shown["NoteVersion"] = version
+    if (last_line := state.lines.last_change(key)) and services.visibility.sees(session, key):
+        shown["LinesVersion"] = last_line
     if (limits := limits_json(state, key)) and services.visibility.sees(session, key):
         shown["Retention"] = limits
     if (settings := state.room_settings.of.get(key)) is None:

@@ -95,6 +95,7 @@ def details_shape(config: Config, more: Json) -> Json:
         Topic={"type": "string", "description": "Left out if the room has no topic, or you may not read it."},
         OpenTasks={"type": "integer", "description": "Left out if no task is open, or you may not read the room."},
         NoteVersion={"type": "integer", "description": "Left out if the room has no note, or you may not read it."},
+        LinesVersion={"type": "integer", "description": "Left out if the room has no lines, or you may not read it."},
         Direct={"type": ["array", "null"], "items": {"type": "string"}, "description": "The people of a direct room."},
         Private={"type": "boolean", "description": "`true` for a private room."},
         Role={"enum": ["owner", "member", None], "description": "Your role in a private room. null: none."},

@@ -9,7 +9,7 @@ from functools import partial
 
 from raftchat.chat.accounts.alerts import Alert, AlertPosted, Pending
 from raftchat.chat.accounts.externals import EndAccess
-from raftchat.chat.conversation.escaping import as_text
+from raftchat.chat.conversation.escaping import as_room, as_text
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import sentences
 from raftchat.server.core.access.commits import commit_change
@@ -84,6 +84,25 @@ def _rename_text(name: str, words: Markdown) -> str:
         "An administrator renamed your account to {name}. Your messages show the new name, and you log in with it."
         " Your password, rooms and tokens stay as they are.",
         name=as_text(name),
+    )
+
+
+def _way_in_text(alert: Alert, by: str | None, words: Markdown) -> str:
+    name = words.t("An administrator") if by is None else as_text(by)
+    what = {
+        Alert.TOKEN_MADE: words.t("{name} made an API token for your account, and can read as you with it.", name=name),
+        Alert.PASSWORD_SET: words.t("{name} set the password of your account.", name=name),
+        Alert.RESET_LINK_MADE: words.t("{name} made a reset link for your account.", name=name),
+    }[alert]
+    return "🔐 " + sentences(what, words.t("If you did not ask for this, check Settings › Account."))
+
+
+def _entry_text(by: str | None, room: str, words: Markdown) -> str:
+    name = words.t("An administrator") if by is None else as_text(by)
+    return "🔐 " + words.t(
+        "{name} entered your private room {room} as an administrator, and can read all its messages.",
+        name=name,
+        room=as_room(room),
     )
 
 
@@ -182,6 +201,13 @@ class AccountDuties:
         if pending.alert is Alert.ENTRIES_LOST:  # Administrators have a notice of their own.
             people = [id for id, each in accounts.items() if not (each.is_admin or each.is_bot or each.disabled)]
             return people, partial(_loss_text, int(pending.detail))
+        if pending.alert is Alert.ROOM_ENTERED:
+            ids, _, room = pending.detail.partition(" ")
+            by, *readers = map(int, ids.split(","))
+            return readers, partial(_entry_text, accounts[by].name if by in accounts else None, room)
+        if pending.alert in (Alert.TOKEN_MADE, Alert.PASSWORD_SET, Alert.RESET_LINK_MADE):
+            admin = accounts.get(int(pending.detail))
+            return [pending.account], partial(_way_in_text, pending.alert, admin.name if admin else None)
         state = self._services.replica.state
         if pending.alert is Alert.GRANTS_SUSPENDED and not state.suspensions.count_for(
             state, accounts[pending.account]

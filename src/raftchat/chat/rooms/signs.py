@@ -1,0 +1,117 @@
+"""Decides which changes of rights leave a line (`lines.py`), so that nobody comes to read a private room unnoticed.
+
+Whoever gets into an account reads its rooms. That leaves a line in each of them, because the owner may be a bot or
+gone, and one among the account's own. Its owner also gets a security alert, but an intruder could remove that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from raftchat.chat.accounts.account_commands import IMPORT_ADDRESS, LOCAL_ADMIN
+from raftchat.chat.accounts.accounts import Granted, Means
+from raftchat.chat.accounts.alerts import Alert, Alerting
+from raftchat.chat.accounts.grantors import token_of
+from raftchat.chat.accounts.reset_links import ResetLinkMade
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import OF_EVERY_PART
+from raftchat.chat.migrations import rules
+from raftchat.chat.part import Part, on
+from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.rooms.lines import LineKind, account_key
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+_OF_MEANS = {
+    Means.TOKEN: LineKind.TOKEN,
+    Means.BOT_TOKENS: LineKind.BOT,
+    Means.REQUEST_URLS: LineKind.BOT,
+    Means.CREATED: LineKind.PASSWORD,
+    Means.PASSWORD: LineKind.PASSWORD,
+    Means.RESET_LINK: LineKind.RESET,
+}
+_ALERTS = {Means.TOKEN: Alert.TOKEN_MADE, Means.PASSWORD: Alert.PASSWORD_SET}
+
+
+class Signs(Part):
+    unaffected_by = OF_EVERY_PART
+
+    @on(Granted)
+    def _note_way_in(self, state: ChatState, granted: Granted) -> None:
+        id, means, by, entry, _ = granted
+        if (kind := _OF_MEANS.get(means)) is None or not rules.LINES.holds(state):
+            return
+        account = state.accounts.by_id[id]
+        if kind is LineKind.RESET and by == LOCAL_ADMIN:
+            return  # Such as an import's link. It was made on a server, where everything can be read.
+        if kind is not LineKind.RESET and by == id:
+            return
+        if means is Means.CREATED and not (by > 0 and account.password_hash):
+            return
+        only = account.sessions[entry.index].rooms if kind is LineKind.TOKEN else None
+        for key in _rooms_of(state, id):
+            if only is None or key in only:
+                state.lines.add(state, key, entry, kind, by, (id,), as_admin=by != id)
+        if not account.is_bot:
+            state.lines.add(state, account_key(id), entry, kind, by, as_admin=by != id)
+            if means in _ALERTS:
+                _alert(state, entry, id, _ALERTS[means], by)
+
+    @on(ResetLinkMade)
+    def _note_reset_link(self, state: ChatState, made: ResetLinkMade) -> None:
+        id, by, entry, address = made
+        if by != id and address != IMPORT_ADDRESS and rules.LINES.holds(state):
+            state.lines.add(state, account_key(id), entry, LineKind.RESET_LINK, by, as_admin=True)
+            # Somebody who has never logged in expects the link.
+            if state.accounts.by_id[id].password_hash or id in state.sign_on.identities:
+                _alert(state, entry, id, Alert.RESET_LINK_MADE, by)
+
+    def note_members(
+        self, state: ChatState, key: bytes, entry: Entry, by: int, account: int, *, is_in: bool, as_admin: bool
+    ) -> None:
+        """Note that `by` has added the account to a private room, or has removed it."""
+        if account != by:
+            kind = LineKind.ADDED if is_in else LineKind.REMOVED
+            state.lines.add(state, key, entry, kind, by, (account,), as_admin=as_admin)
+        elif is_in:
+            state.lines.add(state, key, entry, LineKind.ENTERED, by, as_admin=as_admin)
+            _tell_owners(state, key, entry, by)
+        else:
+            state.lines.add(state, key, entry, LineKind.LEFT, by)
+        if is_in:
+            self.note_tokens(state, key, entry, (account,))
+
+    def note_tokens(self, state: ChatState, key: bytes, entry: Entry, accounts: Iterable[int]) -> None:
+        """Note the tokens that others have made for these accounts, which have just come into a private room."""
+        for account in accounts:
+            for made in state.grantors.of_account(account):
+                token = token_of(state, made) if made.means is Means.TOKEN else None
+                if token and token.expires_ms > entry.time_ms and (token.rooms is None or key in token.rooms):
+                    state.lines.add(state, key, entry, LineKind.TOKEN, made.by, (account,), as_admin=True)
+
+
+def _rooms_of(state: ChatState, account: int) -> list[bytes]:
+    """The account's private and direct rooms, also those in the trash."""
+    in_trash = (key for key, trashed in state.trash.rooms.items() if account in (trashed.members or ()))
+    return [*state.access.of(account), *in_trash]
+
+
+def _alert(state: ChatState, entry: Entry, account: int, alert: Alert, by: int) -> None:
+    """A command on a server sends none: it mostly sets a program up, and its operator reads everything anyway."""
+    if by > 0:
+        state.tell(Alerting(account, alert, entry, "", str(by)))
+
+
+def _tell_owners(state: ChatState, key: bytes, entry: Entry, by: int) -> None:
+    """Tell the room's owners that an administrator has entered it. If none can read that, tell all its members."""
+    if not rules.LINES.holds(state):
+        return
+    members = (state.trash.rooms.get(key) or state.access.rooms[key]).members or {}
+    people = (state.accounts.by_id[id] for id in sorted(members) if id != by)
+    others = [account.id for account in people if not (account.disabled or account.is_bot)]
+    told = [id for id in others if members[id].role is RoomRole.OWNER] or others
+    for id in told:
+        state.lines.add(state, account_key(id), entry, LineKind.ENTERED, by, as_admin=True, target=key)
+    state.tell(Alerting(0, Alert.ROOM_ENTERED, entry, "", f"{','.join(map(str, (by, *told)))} {key.decode()}"))
