@@ -1237,6 +1237,38 @@ export class PlainCalls {
   hookPolicy(): Promise<api.Answers["GET"]["hooks/outgoing"]>;
 
   /**
+   * Who entered or left a private room, and what was moved or merged. `GET /rooms/{room}/lines`
+   *
+   * A private or direct room gets a line whenever somebody can newly read it: as a member, by an outgoing hook, or
+   * by a token, password or reset link of a member's account. Lines are no messages. They last as long as their
+   * room, and nobody can delete one.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  lines(room: string, options?: {
+    /** How many at most. More than 500 means 500. */
+    limit?: number;
+    /** Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`. */
+    before?: number;
+  }): Promise<api.Answers["GET"]["rooms/{}/lines"]>;
+  /**
+   * Who entered or left a private room, and what was moved or merged. `GET /rooms/{room}/lines`
+   *
+   * A private or direct room gets a line whenever somebody can newly read it: as a member, by an outgoing hook, or
+   * by a token, password or reset link of a member's account. Lines are no messages. They last as long as their
+   * room, and nobody can delete one.
+   *
+   * `room` may be an address, such as `@bob` or `#general`.
+   */
+  lines(options: {
+    room: string;
+    /** How many at most. More than 500 means 500. */
+    limit?: number;
+    /** Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`. */
+    before?: number;
+  }): Promise<api.Answers["GET"]["rooms/{}/lines"]>;
+
+  /**
    * Whether links get previews, and which internal ones. `GET /team/link-previews`
    *
    * For administrators.
@@ -1610,6 +1642,19 @@ export class PlainCalls {
     /** The IDs of sections, from top to bottom. Unknown ones are skipped. */
     sectionIds: readonly number[];
   }): Promise<api.Answers["PUT"]["me/section-order"]>;
+
+  /**
+   * Who has had a way into one's own account, or has entered one's private rooms as an administrator. `GET
+   * /me/lines`
+   *
+   * They last as long as the account, and cannot be deleted or marked as read.
+   */
+  ownLines(options?: {
+    /** How many at most. More than 500 means 500. */
+    limit?: number;
+    /** Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`. */
+    before?: number;
+  }): Promise<api.Answers["GET"]["me/lines"]>;
 
   /**
    * The hashes of the logo and of all avatars. `GET /team/pictures`

@@ -12,6 +12,11 @@ export type MenuItems = ({ label: string; icon?: string; id?: string; place?: "t
 export type Room = { topic?: string; archived?: boolean; openTasks?: number; direct: string[] | undefined; retention?: ListedRoom["Retention"] };
 
 /** `enter` and `leave` are called when it appears and disappears, and both when the account changes. */
+/** The messages that a room's view is about to draw. */
+export type DrawnMessages = { messages: import("./protocol.js").Message[]; hasOlder: boolean; hasNewer: boolean };
+/** A row that stands after the messages up to the ID `after`. */
+export type BetweenRow = { key: string; after: number; date: Date; view: unknown };
+
 export type Page = { enter(): unknown; leave(): void; view(): unknown };
 
 /** A page of the settings that has several sections. frame/settings-navigation.js has its title and icon. */

@@ -94,6 +94,8 @@ export const slots = {
   messageMarks: new Slot(),
   /** @type {Slot<(timeline: import("./state/timeline.js").Timeline) => View>} Below the last message. */
   timelineFooters: new Slot(),
+  /** @type {Slot<(room: string, part: import("./slot-items.js").DrawnMessages) => import("./slot-items.js").BetweenRow[]>} Between a room's messages, in order. */
+  timelineRows: new Slot(),
   /** @type {Slot<(file: import("./protocol.js").File) => ((link: HTMLElement, quote?: { text: string, marked: boolean }[]) => unknown) | null>} What a click on a file does instead of downloading it. `quote`: the place to show. */
   fileOpeners: new Slot(),
 

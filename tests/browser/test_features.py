@@ -28,6 +28,7 @@ SIGNS = {
     "inbox": "#to-inbox",
     "language": "#language-page",
     "later": "#to-later",
+    "lines": "#own-news",
     "links": "#links-page",
     "mail": "#mail-page",
     "marks": "#writing-page",

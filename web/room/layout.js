@@ -22,8 +22,8 @@ export function dayLabel(date, now) {
 // unsent message, or { line, text }. `outbox` holds the entries of all rooms. held: it failed, or has to wait.
 // Such a row `isBehind` if it waits for the files of an earlier message.
 // A reply's row has `quotes`, the ID of its parent. In a thread, the first message is not quoted.
-// `ephemerals`, of all rooms too, give rows { ephemeral }.
-export function layOut({ room, thread = 0, window, divider, marks, refused }, outbox, now, ephemerals = []) {
+// `ephemerals`, of all rooms too, give rows { ephemeral }. `between` are rows already, and each has its { view }.
+export function layOut({ room, thread = 0, window, divider, marks, refused }, outbox, now, ephemerals = [], between = []) {
   const { messages, hasOlder, hasNewer } = window;
   const quoted = (id = 0) => (id === thread ? 0 : id);
   const days = [];
@@ -52,6 +52,7 @@ export function layOut({ room, thread = 0, window, divider, marks, refused }, ou
   const firstUnread = divider !== null && messages.find(({ ID }) => ID > divider);
   for (const message of messages) {
     const date = new Date(message.PostedAt);
+    while (between[0]?.after < message.ID) add(between[0].date, between.shift());
     while (breaks[0]?.after < message.ID) addMark(date, breaks.shift());
     while (asides[0]?.after < message.ID) addAside(new Date(Math.min(asides[0].date, date)), asides.shift());
     if (message === firstUnread) add(date, { key: "divider", line: "divider", text: tc("line above unread messages", "New") });
@@ -62,6 +63,7 @@ export function layOut({ room, thread = 0, window, divider, marks, refused }, ou
     const text = ID === thread && (Replies ? repliesText(Replies) : t("No replies yet"));
     if (text) add(date, { key: "replies", line: "thread-start", text });
   }
+  for (const row of between) add(row.date, row);
   for (const mark of breaks) addMark(above?.date ?? now, mark);
   for (const aside of hasNewer ? [] : asides) addAside(new Date(Math.max(aside.date, above?.date ?? 0)), aside);
 

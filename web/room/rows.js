@@ -170,6 +170,7 @@ function ephemeralRow({ key, ephemeral }, context) {
 }
 
 function rowView(row, context) {
+  if (row.view) return row.view;
   if (row.ephemeral) return ephemeralRow(row, context);
   if (row.message?.Gone) return placeholderRow(row, context);
   if (row.message) return messageRow(row, context);

@@ -161,11 +161,13 @@ export class RoomView {
     const { prefix, label, empty } = this.#options;
     const now = new Date();
     const unsent = this.#store.hidesUnsent(timeline.room) ? [] : [...this.#store.outbox.values()];
-    const days = layOut({ ...timeline, window }, unsent, now, this.#app.commands.ephemerals);
+    const isSettled = !problem && !(loading && !window.messages.length);
+    const between = isSettled && !timeline.thread ? slots.timelineRows.all(timeline.room, window).flat() : [];
+    const days = layOut({ ...timeline, window }, unsent, now, this.#app.commands.ephemerals, between);
     const singledOut = { currentKey: this.#currentKey, hoveredKey: this.#hoveredKey, markedID: this.#markedID };
     const { name: me, rooms } = this.#store;
     const context = { app: this.#app, timeline, now, me, rooms, actions: this.#actions, ...singledOut };
-    const notice = problem || (!days.length && (loading ? html`<span class="loading">${t("Loading…")}</span>` : empty()));
+    const notice = problem || (days.every(({ rows }) => rows.every((row) => row.view)) && (loading ? html`<span class="loading">${t("Loading…")}</span>` : empty()));
     const show = (id) => (id ? this.#actions.show(id) : timeline.history.load(0));
     return html`
       ${window.messages.length > 0 && catchUpView(this.#app, timeline, this.#unseen.next, show)}

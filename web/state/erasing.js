@@ -9,7 +9,7 @@ const STAYS = new RegExp(/* untranslated */ `^(${[
   "borrowed|login|owner|recent|root|moved|team|nodes|socket\\..*|offered",
   "theme|notify|toolbar|emoji\\.tone|rooms\\.(order|unread|folded)|push\\..*|slack-marks\\.\\d+",
   "user|seen|inherited|changes\\.0",
-  "(mail\\.offered|welcome\\.answered|zone\\.declined|started)\\.\\d+",
+  "(lines\\.seen|mail\\.offered|welcome\\.answered|zone\\.declined|started)\\.\\d+",
 ].join("|")})$`);
 const UNSENT = /^(draft|edit|reply|attached|outbox)\./;
 

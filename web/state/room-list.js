@@ -197,6 +197,7 @@ export class RoomList {
     if (!room.isTopicLive) room.topic = listed.Topic ?? "";
     if (!room.isNoteLive) room.noteVersion = listed.NoteVersion;
     if (!room.areSettingsLive) takeSettings(this.#store, Name, listed, listed.Aliases);
+    room.linesVersion = Math.max(room.linesVersion ?? 0, listed.LinesVersion ?? 0);
     if (!room.areTasksLive) room.openTasks = listed.OpenTasks ?? 0;
     Object.assign(room, { isNotes: Boolean(listed.Notes), isNew: Boolean(listed.New), isInvited: Boolean(listed.Invited) });
     room.external = Boolean(listed.External);

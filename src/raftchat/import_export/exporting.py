@@ -230,9 +230,8 @@ class _Export:
             own = self._lines_of(account_key(one.id)) if self._is_whole else {}
             yield self._line(AccountExported({"Account": one.name}, self._is_whole, self._copy, one.id)) | own
         for key in self._keys:
-            yield self._line(RoomExported({"Room": key.decode()}, self._is_whole, self._copy, key)) | self._lines_of(
-                key
-            )
+            room = self._line(RoomExported({"Room": key.decode()}, self._is_whole, self._copy, key))
+            yield room | self._lines_of(key)
         total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
         done = 0
         on_progress(0, size_bytes)

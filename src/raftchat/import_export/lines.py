@@ -53,9 +53,8 @@ def add_lines(log: NewLog, staging: Staging, roster: Roster, history: History, l
         if (kind := LineKind.__members__.get(line.kind.upper())) is None or not (key or owner):
             lose("line: its kind is unknown, or its room or account is missing", where)
             continue
-        by, *people = (
-            each.id if (each := roster.accounts.get((source, name))) else 0 for name in (line.by, *line.users)
-        )
+        accounts = (roster.accounts.get((source, name)) for name in (line.by, *line.users))
+        by, *people = (account.id if account else 0 for account in accounts)
         if first_source.setdefault((key, line.account, kind, line.time_ms, by, *people), source) != source:
             continue
         command = ImportLine(

@@ -39,6 +39,7 @@ __all__ = [
     "IceServer",
     "InboxItem",
     "Invite",
+    "Line",
     "LinkPreviewSettings",
     "MailSettings",
     "MailedInvites",
@@ -676,6 +677,44 @@ class Invite(InviteMethods):
             get("Mail"),
             () if get("Users") is None else tuple(value["Users"]),
             get("MailWaits", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Line:
+    id: int
+    """It stands after the messages up to this ID. Lines may share one."""
+    kind: str
+    """So far: `entered`, `added`, `left`, `removed`, `invited`, `made_private`, `made_public`, `restored`, `moved`,
+    `merged`, `hook`, `token`, `password`, `reset_link`, `reset`, `bot`, `mail_server`.
+    """
+    at: datetime
+    by: str | None = None
+    """Who did it. Left out if no account did, or it is deleted or hidden from you."""
+    as_admin: bool = False
+    """`true` if that took an administrator's right."""
+    users: tuple[str, ...] = ()
+    """Whom it is about. null: an account that is deleted, or hidden from you."""
+    count: int | None = None
+    """How many messages were moved."""
+    target: str | None = None
+    """The other room. Left out if it is gone, or you may not read it."""
+    target_id: int | None = None
+    """The first moved message in `Target`."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Line:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("Kind", ""),
+            get("At") and datetime.fromisoformat(value["At"]),
+            get("By"),
+            get("AsAdmin", False),
+            () if get("Users") is None else tuple(value["Users"]),
+            get("Count"),
+            get("Target"),
+            get("TargetID"),
         )
 
 

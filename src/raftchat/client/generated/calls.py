@@ -33,6 +33,7 @@ from raftchat.client.generated.answers import (
     Holdings,
     Hook,
     HookPolicy,
+    Line,
     LinkPreviewSettings,
     MailSettings,
     MailedLinks,
@@ -713,6 +714,22 @@ class PlainCalls(AddressCalls):
         _result: int = _answer["Unread"]
         return _result
 
+    async def lines(self, room: str, *, limit: int | None = None, before: int | None = None) -> tuple[Line, ...]:
+        """Who entered or left a private room, and what was moved or merged. `GET /rooms/{room}/lines`
+
+        A private or direct room gets a line whenever somebody can newly read it: as a member, by an outgoing
+        hook, or by a token, password or reset link of a member's account. Lines are no messages. They last as
+        long as their room, and nobody can delete one.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `limit`: How many at most. More than 500 means 500.
+        - `before`: Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`.
+        """
+        room = await self.resolve_room(room)
+        _answer = await self._call("GET", f"/rooms/{_segment(room)}/lines", query={"limit": limit, "before": before})
+        return tuple([Line.from_json(each) for each in _answer])
+
     async def link_preview_settings(self) -> LinkPreviewSettings:
         """Whether links get previews, and which internal ones. `GET /team/link-previews`
 
@@ -1005,6 +1022,18 @@ class PlainCalls(AddressCalls):
         - `section_ids`: The IDs of sections, from top to bottom. Unknown ones are skipped.
         """
         await self._call("PUT", "/me/section-order", body={"Sections": section_ids})
+
+    async def own_lines(self, *, limit: int | None = None, before: int | None = None) -> tuple[Line, ...]:
+        """Who has had a way into one's own account, or has entered one's private rooms as an administrator. `GET
+        /me/lines`
+
+        They last as long as the account, and cannot be deleted or marked as read.
+
+        - `limit`: How many at most. More than 500 means 500.
+        - `before`: Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`.
+        """
+        _answer = await self._call("GET", "/me/lines", query={"limit": limit, "before": before})
+        return tuple([Line.from_json(each) for each in _answer])
 
     async def pictures(self, *, limits: bool | None = None) -> Mapping[str, Any]:
         """The hashes of the logo and of all avatars. `GET /team/pictures`

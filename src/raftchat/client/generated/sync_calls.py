@@ -28,6 +28,7 @@ from raftchat.client.generated.answers import (
     Holdings,
     Hook,
     HookPolicy,
+    Line,
     LinkPreviewSettings,
     MailSettings,
     MailedLinks,
@@ -648,6 +649,20 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.inbox_count(collapse=collapse))
 
+    def lines(self, room: str, *, limit: int | None = None, before: int | None = None) -> tuple[Line, ...]:
+        """Who entered or left a private room, and what was moved or merged. `GET /rooms/{room}/lines`
+
+        A private or direct room gets a line whenever somebody can newly read it: as a member, by an outgoing
+        hook, or by a token, password or reset link of a member's account. Lines are no messages. They last as
+        long as their room, and nobody can delete one.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `limit`: How many at most. More than 500 means 500.
+        - `before`: Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`.
+        """
+        return self._loop.run(lambda: self._client.lines(room=room, limit=limit, before=before))
+
     def link_preview_settings(self) -> LinkPreviewSettings:
         """Whether links get previews, and which internal ones. `GET /team/link-previews`
 
@@ -909,6 +924,17 @@ class SyncPlainCalls:
         - `section_ids`: The IDs of sections, from top to bottom. Unknown ones are skipped.
         """
         return self._loop.run(lambda: self._client.order_sections(section_ids=section_ids))
+
+    def own_lines(self, *, limit: int | None = None, before: int | None = None) -> tuple[Line, ...]:
+        """Who has had a way into one's own account, or has entered one's private rooms as an administrator. `GET
+        /me/lines`
+
+        They last as long as the account, and cannot be deleted or marked as read.
+
+        - `limit`: How many at most. More than 500 means 500.
+        - `before`: Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`.
+        """
+        return self._loop.run(lambda: self._client.own_lines(limit=limit, before=before))
 
     def pictures(self, *, limits: bool | None = None) -> Mapping[str, Any]:
         """The hashes of the logo and of all avatars. `GET /team/pictures`

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import Annotated, Any
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.logins import login_of
 from raftchat.chat.rooms.lines import EVERYBODY, AccountLineWritten, LineWritten
 from raftchat.server.core.feeds.feed import AccountFeed, RoomValueFeed, Subscription
 from raftchat.server.core.feeds.frame import Frame
+from raftchat.server.core.http import api
+from raftchat.server.core.http.shape import Rule
 from raftchat.server.core.services.applying.applied import Slice
 from raftchat.server.core.views.lines import news
 
@@ -22,7 +24,7 @@ class LinesFrame(Frame):
 
 class OwnLinesFrame(Frame):
     meaning = "the recent lines of `GET /me/lines` that you did not cause, newest first. Also at the start, if any."
-    own_lines: list[dict[str, Any]]
+    own_lines: list[Annotated[Any, Rule(schema=api.ref("Line"))]]
 
 
 class LinesFeed(RoomValueFeed):

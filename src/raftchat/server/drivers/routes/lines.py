@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from urllib.parse import quote, urlencode
 
 from starlette.requests import Request
 from starlette.responses import Response
@@ -23,12 +22,10 @@ from raftchat.server.core.views.lines import LINE, line_json, own_lines
 from raftchat.server.drivers.routes.request import own_session, query_of, room_of
 
 _LIMIT_DEFAULT, _LIMIT_MAX = 100, 500
-_ANSWER = api.answer(
-    {"type": "array", "items": api.ref("Line")}, "Newest first", headers=api.INDEX_HEADER | api.LINK_HEADER
-)
+_ANSWER = api.answer({"type": "array", "items": api.ref("Line")}, "Newest first", headers=api.INDEX_HEADER)
 _PAGING = [
     api.limit(_LIMIT_DEFAULT, _LIMIT_MAX),
-    api.query("before", api.INDEX, "Only lines with a lower ID. A page has all the lines of its last ID."),
+    api.query("before", api.INDEX, "Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`."),
     *api.CONSISTENCY,
 ]
 
@@ -52,7 +49,7 @@ async def _get_lines(services: Services, request: Request) -> Response:
     ids = _ids(query)
     await reach_room(services, caller, key, query)
     lines = ((key, line) for line in services.replica.state.lines.within(key, ids, reverse=True))
-    return _page(services, caller.session, query, lines, f"/rooms/{quote(key, safe='')}/lines")
+    return _page(services, caller.session, query, lines)
 
 
 @api.Route(
@@ -71,7 +68,7 @@ async def _get_own_lines(services: Services, request: Request) -> Response:
     ids = _ids(query)
     await services.wait_readable(query.local(), query.min_index())
     require_current(services, session)
-    return _page(services, session, query, own_lines(services, session, ids), "/me/lines")
+    return _page(services, session, query, own_lines(services, session, ids))
 
 
 def _ids(query: Query) -> range:
@@ -79,18 +76,14 @@ def _ids(query: Query) -> range:
     return range(INDEX_MAX if before is None else before)
 
 
-def _page(
-    services: Services, session: Session | None, query: Query, lines: Iterator[tuple[bytes, Line]], path: str
-) -> Response:
-    limit, headers = query.limit(_LIMIT_DEFAULT, _LIMIT_MAX), []
+def _page(services: Services, session: Session | None, query: Query, lines: Iterator[tuple[bytes, Line]]) -> Response:
+    limit = query.limit(_LIMIT_DEFAULT, _LIMIT_MAX)
     shown: list[Json] = []
     for key, line in lines:
         if len(shown) >= limit and line.id != shown[-1]["ID"]:
-            following = urlencode({"before": shown[-1]["ID"], "limit": limit})
-            headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))
             break
         shown.append(line_json(services, session, key, line))
-    return json_response(services, shown, headers=headers)
+    return json_response(services, shown)
 
 
 @api.schemas

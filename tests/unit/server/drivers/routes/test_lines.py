@@ -103,9 +103,9 @@ def test_a_reset_link_is_news_except_to_the_login_that_used_it(team):
 def test_pages_of_lines_have_each_line_once(team):
     for method in ("DELETE", "PUT", "DELETE"):
         team.must(method, "/rooms/den/members/cat", team.bob)
-    first = team.ask("GET", "/rooms/den/lines?limit=3", team.bob)
-    second = team.ask("GET", first.links["next"]["url"], team.bob)
-    assert (first.json() + second.json(), second.links) == (team.must("GET", "/rooms/den/lines", team.bob), {})
+    first = team.must("GET", "/rooms/den/lines?limit=3", team.bob)
+    second = team.must("GET", f"/rooms/den/lines?before={first[-1]['ID']}", team.bob)
+    assert (len(first), first + second) == (3, team.must("GET", "/rooms/den/lines", team.bob))
 
 
 def test_a_resumed_stream_hears_of_the_lines_that_it_missed_in_its_own_rooms(team):
