@@ -25,7 +25,9 @@ _LIMIT_DEFAULT, _LIMIT_MAX = 100, 500
 _ANSWER = api.answer({"type": "array", "items": api.ref("Line")}, "Newest first", headers=api.INDEX_HEADER)
 _PAGING = [
     api.limit(_LIMIT_DEFAULT, _LIMIT_MAX),
-    api.query("before", api.INDEX, "Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`."),
+    api.query(
+        "before", api.INDEX, "Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`."
+    ),
     *api.CONSISTENCY,
 ]
 
