@@ -1825,7 +1825,7 @@ export type OtherHistory = {
 };
 
 export type OwnLinesFrame = {
-  OwnLines: Line;
+  OwnLines: Line[];
 };
 
 export type OwnRights = {

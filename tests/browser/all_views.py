@@ -156,6 +156,17 @@ def beside_the_room(walker: Walker) -> None:
         walker.click("#beside-close")
 
 
+def room_lines(walker: Walker, team: Team) -> None:
+    room = "κρυφό"
+    team.ask("PUT", f"/rooms/{room}", MEMBER, Private=True)
+    team.ask("PUT", f"/rooms/{room}/members/{ADMIN}")
+    for method in ("PUT", "DELETE", "PUT"):
+        team.ask(method, f"/rooms/{room}/members/{BOT}", MEMBER)
+    in_room(walker, room)
+    walker.click(".room-lines summary", ".room-lines details[open]")
+    team.ask("DELETE", f"/rooms/{room}")
+
+
 def room_note(walker: Walker, team: Team) -> None:
     in_room(walker)
     walker.page.locator("#to-note").dispatch_event("click")
@@ -456,7 +467,7 @@ def offline(walker: Walker, team: Team) -> None:
 
 PARTS = [
     {first_start, as_guest, empty_pages, as_newcomer, mail, incoming_mail},
-    {sidebar, room, room_note, room_settings, calls},
+    {sidebar, room, room_lines, room_note, room_settings, calls},
     {messages, composer, urgent, files, search, lists_for_later},
     {users, own_account, filled_pages, bots},
 ]
@@ -472,7 +483,19 @@ def scenes(team: Team) -> Iterator[Callable[[Walker, Team], None]]:
     yield empty_pages
     team.fill()
     with bolt(HERE / "shop_bot.py", team.node.url, team.bot):
-        yield from (inbox, sidebar, room, room_note, room_settings, messages, composer, urgent, files, search)
+        yield from (
+            inbox,
+            sidebar,
+            room,
+            room_lines,
+            room_note,
+            room_settings,
+            messages,
+            composer,
+            urgent,
+            files,
+            search,
+        )
         yield from (lists_for_later, users, own_account, filled_pages, bots, calls, mail, incoming_mail, as_newcomer)
     team.node.kill()
     yield offline

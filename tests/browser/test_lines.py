@@ -44,7 +44,7 @@ def test_lines_stand_among_the_messages_and_the_owner_cannot_miss_an_administrat
     ada("PUT", "/rooms/den/members/ada")
     ada("DELETE", "/rooms/den/members/ada")
     ada("POST", "/users/bob/tokens", Label="look")
-    expect(page.locator(".room-line.alarming")).to_contain_text(["ada entered as an", "ada made a token"])
+    expect(page.locator(".room-line.alarming")).to_contain_text(["ada entered this room as an", "ada made a token"])
     page.reload()
     expect(news := page.locator("#own-news")).to_contain_text("ada entered your private room #den")
     lines.locator("summary", has_text="3 changes").press("Enter")

@@ -169,7 +169,7 @@ COMMANDS += (
 )
 COMMANDS += (bucket.Claim("https://s3.example.org/chat", "team", 0, "claim", "", 0, 1000).command(),)
 ONLY_ROWS = ["saved", "threads", "mail_threads"]
-STATELESS = ["additions", "clock", "restores", "time_corrections", "downloads", "file_texts", "migrations"]
+STATELESS = ["additions", "clock", "restores", "time_corrections", "downloads", "file_texts", "signs", "migrations"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
 
 
@@ -202,6 +202,7 @@ def full_state() -> ChatState:
     state.handovers.news[9, 10] = handovers.News(1, ("kept",))
     state.openness.uninvited.add(10)
     state.nudges.latest[2] = Nudge(b"kept", 3, 10, 1000)
+    state.lines._changed[b"kept"] = 3
     state.notes._of[b"kept"] = Note(3, 0, 0, 1000)
     state.moves.targets.add(b"kept")
     state.urgent.sent.append(Sent(1000, 10, "kept", (9,)))

@@ -41,7 +41,7 @@ export function roomText(store, here, line) {
   const { Kind, AsAdmin, By, Users = [], Count = 0, Target } = line;
   const [values, room] = [{ name: actorOf(line), names: namesText(Users) }, targetOf(store, line)];
   switch (Kind) {
-    case "entered": return t("{name} entered as an administrator, and can read all messages here.", values);
+    case "entered": return t("{name} entered this room as an administrator.", values);
     case "added": return AsAdmin && By ? t("{name} added {names}, as an administrator.", values) : t("{name} added {names}.", values);
     case "left": return t("{name} left.", values);
     case "removed": return t("{name} removed {names}.", values);

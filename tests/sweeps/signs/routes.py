@@ -57,6 +57,7 @@ _HARMLESS = {
         /me/scheduled/{id} /me/sections/{id} /rooms/{room}/messages/{id}
     """,
     "POST": """
+        /users/{user}/rename
         /api/{method} /direct /files /hooks/{id}/{secret} /hooks/{id}/{secret}/{format} /login /login/oidc
         /login/passkey /login/passkey/options /login/reset /login/reset/check /login/share /login/shared
         /login/unsubscribe/{code} /logout /mcp /me/assistants /me/assistants/check /me/bots/{user}/home

@@ -173,6 +173,7 @@ def live(day: Day) -> None:
         ChangeSettings(title="together").command(b"hall"),
         set_topic(b"hall", "together"),
     )
+    day.commit(accounts.begin_session(bob, bytes(32), SessionKind.API, lifetime_ms=1000, by=By(LOCAL_ADMIN, "::1")))
     day.ask("ada", "PUT /users/bob/role", Role="admin")
     day.ask("ada", "PUT /team/profile", Name=TEXT)
     day.send("guest", Token=TOKENS["bob"])

@@ -24,7 +24,7 @@ class LinesFrame(Frame):
 
 class OwnLinesFrame(Frame):
     meaning = "the recent lines of `GET /me/lines` that you did not cause, newest first. Also at the start, if any."
-    own_lines: list[Annotated[Any, Rule(schema=api.ref("Line"))]]
+    own_lines: Annotated[list[Any], Rule(schema={"items": api.ref("Line")})]
 
 
 class LinesFeed(RoomValueFeed):
