@@ -1261,6 +1261,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   lines(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** How many at most. More than 500 means 500. */
     limit?: number;

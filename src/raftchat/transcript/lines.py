@@ -46,3 +46,15 @@ def _sentence(words: Catalog, line: Line) -> str:
             )
         case LineKind.MERGED:
             return words.t("{name} merged this room into {room}.")
+        case LineKind.HOOK:
+            return words.t("{name} added a webhook that sends messages from here to another server.")
+        case LineKind.TOKEN:
+            return words.t("{name} made a token that can read here as {names}.")
+        case LineKind.PASSWORD:
+            return words.t("{name} set the password of {names}.")
+        case LineKind.RESET:
+            return words.t("The password of {names} was reset with a link from {name}.")
+        case LineKind.BOT:
+            return words.t("{name} changed the tokens or addresses of the bot {names}.")
+        case LineKind.RESET_LINK | LineKind.MAIL_SERVER:  # Only accounts have these, unless an import says otherwise.
+            return ""

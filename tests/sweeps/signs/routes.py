@@ -11,6 +11,7 @@ OPENING = {
     "POST /invites",
     "POST /login/forgot",
     "POST /rooms/{room}/hooks",
+    "POST /rooms/{room}/merge",
     "POST /team/bots/{user}/tokens",
     "POST /team/mail/links",
     "POST /users/{user}/reset-link",
@@ -25,16 +26,15 @@ _HARMLESS = {
     "DELETE": """
         /invites/{id} /me/avatar /me/devices/{id} /me/mail/address /me/passkeys/{id} /me/saved/{room}/{id}
         /me/scheduled/{id} /me/sections/{id} /me/sessions /me/sessions/{id} /me/totp /raft/{id} /retention
-        /rooms/{room} /rooms/{room}/hooks/{id} /rooms/{room}/members/{user} /rooms/{room}/messages/{id}
-        /rooms/{room}/messages/{id}/link-preview /rooms/{room}/messages/{id}/reactions/{emoji}
-        /rooms/{room}/messages/{id}/task /rooms/{room}/people/{user} /rooms/{room}/pins/{id}
-        /rooms/{room}/reminders/{id} /rooms/{room}/retention /team/bots/{user} /team/emoji/{name}
-        /team/former-domains/{domain} /team/grants/{id} /team/groups/{name} /team/logo /team/mail /users/{user}
-        /users/{user}/avatar /users/{user}/factors /users/{user}/messages /users/{user}/sessions
+        /rooms/{room} /rooms/{room}/aliases/{title} /rooms/{room}/hooks/{id} /rooms/{room}/members/{user}
+        /rooms/{room}/messages/{id} /rooms/{room}/messages/{id}/link-preview
+        /rooms/{room}/messages/{id}/reactions/{emoji} /rooms/{room}/messages/{id}/task /rooms/{room}/people/{user}
+        /rooms/{room}/pins/{id} /rooms/{room}/reminders/{id} /rooms/{room}/retention /team/bots/{user}
+        /team/emoji/{name} /team/former-domains/{domain} /team/grants/{id} /team/groups/{name} /team/logo /team/mail
+        /users/{user} /users/{user}/avatar /users/{user}/factors /users/{user}/messages /users/{user}/sessions
         /users/{user}/sessions/{id} /users/{user}/sign-on
     """,
     "GET": """
-        /openapi.json
         / /audit /files/{hash}/{name} /hooks/outgoing /invites /livez /login/oidc /login/oidc/callback
         /login/unsubscribe/{code} /mcp /me /me/devices /me/downloads/{id} /me/factors /me/grants /me/inbox
         /me/inbox/count /me/inbox/rooms /me/lines /me/mail /me/mentions /me/pages /me/people /me/presence
@@ -45,19 +45,19 @@ _HARMLESS = {
         /rooms/{room}/members/{user} /rooms/{room}/messages/{id} /rooms/{room}/messages/{id}/missing
         /rooms/{room}/messages/{id}/moved /rooms/{room}/messages/{id}/urgent /rooms/{room}/note /rooms/{room}/people
         /rooms/{room}/pins /rooms/{room}/reminders /rooms/{room}/retention /rooms/{room}/settings
-        /rooms/{room}/tasks /rooms/{room}/topic /search /slack/api/{method} /team/assistants /team/audit-limit
-        /team/bots /team/bots/{user}/status /team/bucket /team/calls /team/certificates /team/check
-        /team/default-rooms /team/dns /team/emoji /team/factors /team/file-texts /team/former-domains /team/groups
-        /team/health /team/link-previews /team/logo /team/mail /team/manifest /team/member-rights /team/nodes
-        /team/people /team/pictures /team/profile /team/push /team/settings /team/trash /users /users/{user}
-        /users/{user}/availability /users/{user}/grants /users/{user}/hooks /users/{user}/sessions
-        /users/{user}/sole-rooms /web/libraries/{path:path} /web/{path:path} /ws /{room}
+        /rooms/{room}/tasks /rooms/{room}/topic /rooms/{room}/transcript /search /slack/api/{method}
+        /team/assistants /team/audit-limit /team/bots /team/bots/{user}/status /team/bucket /team/calls
+        /team/certificates /team/check /team/default-rooms /team/dns /team/emoji /team/factors /team/file-texts
+        /team/former-domains /team/groups /team/health /team/link-previews /team/logo /team/mail /team/manifest
+        /team/member-rights /team/nodes /team/people /team/pictures /team/profile /team/push /team/settings
+        /team/trash /users /users/{user} /users/{user}/availability /users/{user}/grants /users/{user}/holdings
+        /users/{user}/hooks /users/{user}/sessions /users/{user}/sole-rooms /web/libraries/{path:path}
+        /web/{path:path} /ws /{room}
     """,
     "PATCH": """
         /me/scheduled/{id} /me/sections/{id} /rooms/{room}/messages/{id}
     """,
     "POST": """
-        /users/{user}/rename
         /api/{method} /direct /files /hooks/{id}/{secret} /hooks/{id}/{secret}/{format} /login /login/oidc
         /login/passkey /login/passkey/options /login/reset /login/reset/check /login/share /login/shared
         /login/unsubscribe/{code} /logout /mcp /me/assistants /me/assistants/check /me/bots/{user}/home
@@ -72,8 +72,8 @@ _HARMLESS = {
         /rooms/{room}/trash /rooms/{room}/typing /slack/api/{method} /slack/commands/{secret} /slack/upload/{secret}
         /team/bots /team/bucket/claim /team/bucket/move-out /team/calls/credentials /team/certificates/order
         /team/certificates/replace /team/check /team/grants/{id}/confirm /team/health/dismiss /team/mail/test
-        /team/setup /team/time/set-back /users /users/{user}/disable /users/{user}/enable
-        /users/{user}/hooks/{id}/take-over
+        /team/setup /team/time/set-back /users /users/{user}/disable /users/{user}/enable /users/{user}/handover
+        /users/{user}/hooks/{id}/take-over /users/{user}/rename
     """,
     "PUT": """
         /hooks/outgoing /me/activity /me/avatar /me/mail /me/mail/address /me/password /me/profile /me/rooms/{room}

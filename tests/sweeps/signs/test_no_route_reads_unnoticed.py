@@ -7,7 +7,9 @@ import contextlib
 import json
 import re
 from hashlib import sha256
+from io import BytesIO
 from urllib.parse import quote, urlencode
+from zipfile import ZipFile
 
 import pytest
 from websockets.sync.client import connect
@@ -48,6 +50,7 @@ class Scene(Company):
         self.cat = self.account("cat", self.ada)
         must("POST", "/team/bots", self.ada, {"Name": "bot"})
         must("PUT", "/rooms/own", self.ada, {"Create": True})
+        must("POST", "/rooms/own", self.ada, {"Message": "mine"})
         must("PUT", "/rooms/den", bob, {"Private": True})
         for name in ("cat", "bot"):
             must("PUT", f"/rooms/den/members/{name}", bob)
@@ -149,26 +152,42 @@ def requests_of(scene, route, room, user):
     sent = {name: value for name, value in body.items() if name in fields} if fields else None
     for query in [known, *(known | {flag: "true"} for flag in flags)]:
         yield f"{path}?{urlencode(query)}", sent
+    if "ShowToMore" in fields:
+        yield path, sent | {"ShowToMore": True}
+        yield (
+            path.replace(room, "own"),
+            {"ShowToMore": True} | {name: room for name in ("Room", "Into") if name in fields},
+        )
     if "Files" in fields:  # Whoever knows a file's hash must not get its bytes by attaching it.
         yield path.replace(room, "own"), {"Message": "hi", "Files": [file]}
+
+
+def secrets_in(answer):
+    """The secret words of an answer, also within an archive."""
+    text = f"{answer.headers} {answer.text}"
+    if answer.content.startswith(b"PK"):
+        with ZipFile(BytesIO(answer.content)) as archive:
+            text += " ".join(archive.read(name).decode(errors="replace") for name in archive.namelist())
+    return set(SECRET.findall(text))
 
 
 def secrets_for(scene, token):
     """The words of the two rooms that this token finds anywhere."""
     paths = ["/rooms/own", "/search?q=hello", f"/files/{FILE_HASH}/x", *(f"/rooms/{room}" for room in scene.ids)]
-    return {word for path in paths for word in SECRET.findall(scene.ask("GET", path, token).text)}
+    return {word for path in paths for word in secrets_in(scene.ask("GET", path, token))}
 
 
 def test_each_route_is_in_exactly_one_list():
     listed = [*ADDING_A_SERVER, *OPENING, *HARMLESS]
-    assert sorted(listed) == sorted(route.request for route, _ in declared_routes()), "see routes.py"
+    assert set(listed) ^ {route.request for route, _ in declared_routes()} == set(), "classify these in routes.py"
+    assert len(listed) == len(set(listed))
 
 
 def test_the_walk_finds_the_secrets_for_a_member(new_scene):
     scene = new_scene()
     routes = (route for route, _ in declared_routes() if route.method == "GET" and route.request not in NOT_SENT)
     paths = (path for route in routes for path, _ in requests_of(scene, route, "den", "bob"))
-    found = {word for path in paths for word in SECRET.findall(scene.ask("GET", path, scene.bob).text)}
+    found = {word for path in paths for word in secrets_in(scene.ask("GET", path, scene.bob))}
     words = ("text", "reply", "file", "bytes", "poll", "reminder", "later", "topic", "note")
     assert found == {f"xqsecret{word}" for word in words}
     assert secrets_for(scene, scene.bob) >= {"xqsecrettext", "xqsecretbytes"}
@@ -183,7 +202,7 @@ def test_no_request_shows_a_secret_or_gives_a_way_in_without_a_line(new_scene, r
             path, body = list(requests_of(scene, route, room, user))[variant]
             before, index = scene.worker.call(scene.ways_in), scene.state.applied_index
             answer = scene.ask(route.method, path, scene.ada, body)
-            assert not SECRET.findall(f"{answer.headers} {answer.text}"), (route.request, path)
+            assert not secrets_in(answer), (route.request, path)
             if scene.state.applied_index == index:
                 continue
             if gained := scene.worker.call(scene.ways_in) - before:

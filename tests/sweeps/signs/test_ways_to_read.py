@@ -68,6 +68,14 @@ def adding_a_second_account(team):
     return login(team.worker, "other")
 
 
+@story("POST /rooms/{room}/merge", sign="entered")
+def merging_her_own_room_into_it(team):
+    must(team, "PUT", "/rooms/own", team.zoe, {"Private": True})
+    must(team, "POST", "/rooms/own/merge", team.zoe, {"Into": "den", "ShowToMore": True})
+    assert must(team, "GET", "/me/lines", team.bob)[0]["Kind"] == "entered"
+    return team.zoe
+
+
 @story("POST /invites", sign="invited")
 def inviting_a_second_account(team):
     must(team, "PUT", "/team/profile", team.zoe, {"Closed": True})

@@ -52,7 +52,6 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.migrations import old_limits, rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Access
-from raftchat.chat.rooms.lines import LineKind
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -175,8 +174,7 @@ class Hooks(Part):
             case CreateHook() if given.by in accounts.by_id or accounts.may_administer(given.by):
                 if refusal := self._create(entry, given, state.access):
                     return refusal
-                if given.url and entry.key in state.access.rooms:
-                    state.lines.add(state, entry.key, entry, LineKind.HOOK, given.by)
+                state.signs.note_hook(state, entry, self.by_id[entry.index])
             case TakeHook() if accounts.may_administer(given.by):
                 if refusal := self._take(entry.key, given, state.access):
                     return refusal

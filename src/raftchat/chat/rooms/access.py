@@ -188,13 +188,16 @@ class Access(Part):
             return
         if isinstance(given, SetMember | RemoveMember):
             is_in = given.account in members
-            state.signs.note_members(state, key, entry, by, given.account, is_in=is_in, as_admin=as_admin)
+            state.signs.note_members(state, key, entry, by, (given.account,), is_in=is_in, as_admin=as_admin)
         elif isinstance(given, OpenToAll):
             state.lines.add(state, key, entry, LineKind.MADE_PUBLIC, by, as_admin=as_admin)
         else:
             if was_public:
                 state.lines.add(state, key, entry, LineKind.MADE_PRIVATE, by, as_admin=as_admin)
             state.signs.note_tokens(state, key, entry, members)
+            for hook in state.hooks.of_room(key):
+                if hook.by in members:  # The others are about to end.
+                    state.signs.note_hook(state, entry, hook)
 
     def _change(self, state: ChatState, entry: Entry, given: RoomAct) -> str | None:
         key, time_ms, accounts = entry.key, entry.time_ms, state.accounts
@@ -500,7 +503,7 @@ def _change_in_trash(state: ChatState, entry: Entry, members: dict[int, Member])
     else:
         members.pop(target.id, None)
     if (is_in := target.id in members) != (before is not None):
-        state.signs.note_members(state, key, entry, given.by, target.id, is_in=is_in, as_admin=as_admin)
+        state.signs.note_members(state, key, entry, given.by, (target.id,), is_in=is_in, as_admin=as_admin)
     name = accounts.by_id[given.by].name if given.by in accounts.by_id else ""
     state.audit.append(AuditRecord(entry.index, entry.time_ms, name, given.address, *_audit_text(given, key, target)))
     state.tell(ReadersChanged(key, members, was_private=True, entry_index=entry.index))

@@ -119,11 +119,7 @@ def _bring_people(state: ChatState, entry: Entry, given: BringPeople, into: byte
     if into in state.access.rooms and new:
         if why := state.access.add_members(state, into, entry, sorted(new)):
             return why
-        as_admin = not state.owns(by, into)
-        if by in new:
-            state.lines.add(state, into, entry, LineKind.ENTERED, by, as_admin=as_admin)
-        if others := sorted(new - {by}):
-            state.lines.add(state, into, entry, LineKind.ADDED, by, others, as_admin=as_admin)
+        state.signs.note_members(state, into, entry, by, sorted(new), is_in=True, as_admin=not state.owns(by, into))
     last_id = 0 if (room := state.room(into)) is None else room.last_id
     for id in people:
         if not state.may_read(id, into):
@@ -145,6 +141,7 @@ def _finish(state: ChatState, entry: Entry, given: MergeAct, into: bytes) -> Non
     for hook in state.hooks.of_room(key):
         if state.may_read(hook.by, into):  # It acts with its creator's rights.
             state.hooks.move(hook, into, entry.index)
+            state.signs.note_hook(state, entry, hook)
     if into not in state.access.rooms:
         state.default_rooms.replace(key.decode(), into.decode())
     state.room_settings.put(key, state.room_settings.get(key).changed_by({"Archived": True}), entry.index)

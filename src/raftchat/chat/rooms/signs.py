@@ -6,7 +6,7 @@ gone, and one among the account's own. Its owner also gets a security alert, but
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from raftchat.chat.accounts.account_commands import IMPORT_ADDRESS, LOCAL_ADMIN
@@ -16,6 +16,7 @@ from raftchat.chat.accounts.grantors import token_of
 from raftchat.chat.accounts.reset_links import ResetLinkMade
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART
+from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, on
 from raftchat.chat.rooms.access_commands import RoomRole
@@ -69,19 +70,24 @@ class Signs(Part):
                 _alert(state, entry, id, Alert.RESET_LINK_MADE, by)
 
     def note_members(
-        self, state: ChatState, key: bytes, entry: Entry, by: int, account: int, *, is_in: bool, as_admin: bool
+        self, state: ChatState, key: bytes, entry: Entry, by: int, people: Sequence[int], *, is_in: bool, as_admin: bool
     ) -> None:
-        """Note that `by` has added the account to a private room, or has removed it."""
-        if account != by:
-            kind = LineKind.ADDED if is_in else LineKind.REMOVED
-            state.lines.add(state, key, entry, kind, by, (account,), as_admin=as_admin)
-        elif is_in:
+        """Note that `by` has added these accounts to a private room, or has removed them."""
+        if by in people and is_in:
             state.lines.add(state, key, entry, LineKind.ENTERED, by, as_admin=as_admin)
             _tell_owners(state, key, entry, by)
-        else:
+        elif by in people:
             state.lines.add(state, key, entry, LineKind.LEFT, by)
+        if others := [id for id in people if id != by]:
+            kind = LineKind.ADDED if is_in else LineKind.REMOVED
+            state.lines.add(state, key, entry, kind, by, others, as_admin=as_admin)
         if is_in:
-            self.note_tokens(state, key, entry, (account,))
+            self.note_tokens(state, key, entry, people)
+
+    def note_hook(self, state: ChatState, entry: Entry, hook: Hook) -> None:
+        """Note a hook that has come to its room, if it sends a private room's messages away."""
+        if hook.url and hook.key in state.access.rooms:
+            state.lines.add(state, hook.key, entry, LineKind.HOOK, hook.by)
 
     def note_tokens(self, state: ChatState, key: bytes, entry: Entry, accounts: Iterable[int]) -> None:
         """Note the tokens that others have made for these accounts, which have just come into a private room."""

@@ -723,6 +723,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `limit`: How many at most. More than 500 means 500.
         - `before`: Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`.
         """

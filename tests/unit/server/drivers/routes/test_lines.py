@@ -58,6 +58,17 @@ def test_the_owner_is_told_of_an_entering_administrator_also_if_the_room_is_then
     assert (entered["Kind"], entered["By"], entered.get("Target"), told(team, team.bob)) == ("entered", "ada", None, [])
 
 
+def test_an_outgoing_hook_leaves_a_line_also_if_a_merge_or_a_change_of_privacy_brings_it(team):
+    target = team.office.provider.issuer
+    team.must("PUT", "/hooks/outgoing", team.ada, {"Enabled": False, "Allowed": [target]})
+    for room in ("hall", "yard"):
+        team.must("PUT", f"/rooms/{room}", team.bob, {"Create": True})
+        team.must("POST", f"/rooms/{room}/hooks", team.bob, {"Target": target})
+    team.must("POST", "/rooms/hall/merge", team.bob, {"Into": "den", "ShowToMore": True})
+    team.must("PUT", "/rooms/yard", team.ada, {"Private": True, "Keep": ["bob"]})
+    assert told(team, team.bob)[-1] == told(team, team.bob, "/rooms/yard/lines")[-1] == "hook bob"
+
+
 def test_a_line_outlasts_its_account_and_does_not_name_a_namesake(team):
     team.must("DELETE", "/users/cat", team.ada)
     team.account("cat", team.ada)
