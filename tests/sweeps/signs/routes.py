@@ -12,6 +12,7 @@ OPENING = {
     "POST /login/forgot",
     "POST /rooms/{room}/hooks",
     "POST /rooms/{room}/merge",
+    "POST /rooms/{room}/people",
     "POST /team/bots/{user}/tokens",
     "POST /team/mail/links",
     "POST /users/{user}/reset-link",
@@ -49,10 +50,10 @@ _HARMLESS = {
         /team/assistants /team/audit-limit /team/bots /team/bots/{user}/status /team/bucket /team/calls
         /team/certificates /team/check /team/default-rooms /team/dns /team/emoji /team/factors /team/file-texts
         /team/former-domains /team/groups /team/health /team/link-previews /team/logo /team/mail /team/manifest
-        /team/member-rights /team/nodes /team/people /team/pictures /team/profile /team/push /team/settings
-        /team/trash /users /users/{user} /users/{user}/availability /users/{user}/grants /users/{user}/holdings
-        /users/{user}/hooks /users/{user}/sessions /users/{user}/sole-rooms /web/libraries/{path:path}
-        /web/{path:path} /ws /{room}
+        /team/member-rights /team/nodes /team/people /team/pictures /team/profile /team/push /team/rooms
+        /team/settings /team/trash /team/usage /users /users/{user} /users/{user}/availability /users/{user}/grants
+        /users/{user}/holdings /users/{user}/hooks /users/{user}/sessions /users/{user}/sole-rooms
+        /web/libraries/{path:path} /web/{path:path} /ws /{room}
     """,
     "PATCH": """
         /me/scheduled/{id} /me/sections/{id} /rooms/{room}/messages/{id}

@@ -76,6 +76,13 @@ def merging_her_own_room_into_it(team):
     return team.zoe
 
 
+@story("POST /rooms/{room}/people", sign="entered")
+def entering_with_others(team):
+    must(team, "POST", "/rooms/den/people", team.zoe, {"Users": ["yan", "zoe"]})
+    assert must(team, "GET", "/me/lines", team.bob)[0]["Kind"] == "entered"
+    return team.zoe
+
+
 @story("POST /invites", sign="invited")
 def inviting_a_second_account(team):
     must(team, "PUT", "/team/profile", team.zoe, {"Closed": True})

@@ -321,7 +321,7 @@ class Access(Part):
         self._journal.note(AccessChanged(key, (target.id,)))
         return None
 
-    def add_members(self, state: ChatState, key: bytes, entry: Entry, accounts: Iterable[int]) -> str | None:
+    def add_members(self, state: ChatState, key: bytes, entry: Entry, accounts: Iterable[int], by: int) -> str | None:
         """Add enabled accounts to a private room that they are not in. Returns `last_owner` if it has no owner."""
         if not (added := tuple(accounts)):
             return None
@@ -333,6 +333,7 @@ class Access(Part):
             insort(self._of.setdefault(account, []), key)
         self._members += len(added)
         self._journal.note(AccessChanged(key, added))
+        state.signs.note_members(state, key, entry, by, added, is_in=True, as_admin=not state.owns(by, key))
         return None
 
     def _remove_member(self, key: bytes, target: Account | None, accounts: Accounts) -> str | None:

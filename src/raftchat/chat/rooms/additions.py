@@ -11,7 +11,6 @@ from raftchat.chat.audit.record import AuditRecord, Values, list_value
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, Joined, ReadersChanged
 from raftchat.chat.part import Part, command
-from raftchat.chat.rooms.lines import LineKind
 from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.chat.values import Positive, Requested
 
@@ -70,7 +69,7 @@ class Additions(Part):
             return refusal
         as_admin = not state.owns(given.by, key)
         if key in state.access.rooms:
-            added = _add_to_private(state, entry, given.by, ids, as_admin=as_admin)
+            added = _add_to_private(state, entry, given.by, ids)
         else:
             added = [id for id in ids if _add_to_public(state, entry, id)]
         for id in added:
@@ -84,15 +83,11 @@ class Additions(Part):
         return None
 
 
-def _add_to_private(state: ChatState, entry: Entry, by: int, ids: list[int], *, as_admin: bool) -> list[int]:
+def _add_to_private(state: ChatState, entry: Entry, by: int, ids: list[int]) -> list[int]:
     """Returns those who were no members before."""
     key = entry.key
     added = [id for id in ids if state.access.role(key, id) is None]
-    state.access.add_members(state, key, entry, added)
-    if by in added:
-        state.lines.add(state, key, entry, LineKind.ENTERED, by, as_admin=as_admin)
-    if others := [id for id in added if id != by]:
-        state.lines.add(state, key, entry, LineKind.ADDED, by, others, as_admin=as_admin)
+    state.access.add_members(state, key, entry, added, by)
     state.tell(ReadersChanged(key, state.access.rooms[key].members, was_private=True, entry_index=entry.index))
     return added
 

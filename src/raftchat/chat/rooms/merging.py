@@ -116,10 +116,8 @@ def _bring_people(state: ChatState, entry: Entry, given: BringPeople, into: byte
         id for id in dict.fromkeys(given.accounts) if is_among_people(state, id, key) and may_come(state, id, into, by)
     ]
     new = {id for id in people if not is_in_room(state, id, into)}
-    if into in state.access.rooms and new:
-        if why := state.access.add_members(state, into, entry, sorted(new)):
-            return why
-        state.signs.note_members(state, into, entry, by, sorted(new), is_in=True, as_admin=not state.owns(by, into))
+    if into in state.access.rooms and (why := state.access.add_members(state, into, entry, sorted(new), by)):
+        return why
     last_id = 0 if (room := state.room(into)) is None else room.last_id
     for id in people:
         if not state.may_read(id, into):

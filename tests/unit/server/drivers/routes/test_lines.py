@@ -3,6 +3,7 @@
 import pytest
 from websockets.sync.client import connect
 
+from raftchat.chat.commands import remove_room
 from tests.support.rest import bearer
 from tests.support.server.company import company, new_company
 from tests.support.server.people import PASSWORD
@@ -67,6 +68,12 @@ def test_an_outgoing_hook_leaves_a_line_also_if_a_merge_or_a_change_of_privacy_b
     team.must("POST", "/rooms/hall/merge", team.bob, {"Into": "den", "ShowToMore": True})
     team.must("PUT", "/rooms/yard", team.ada, {"Private": True, "Keep": ["bob"]})
     assert told(team, team.bob)[-1] == told(team, team.bob, "/rooms/yard/lines")[-1] == "hook bob"
+
+
+def test_lines_stay_when_retention_takes_all_messages_and_finds_the_room_empty(team):
+    id = team.must("POST", "/rooms/den", team.bob, {"Message": "old"})["ID"]
+    team.office.commit(remove_room(b"den", if_last_id=id))
+    assert (team.must("GET", "/rooms/den", team.bob), told(team, team.bob)) == ([], ["added bob cat"])
 
 
 def test_a_line_outlasts_its_account_and_does_not_name_a_namesake(team):
