@@ -90,7 +90,7 @@ export type Events = {
   changed: [room: string, message: api.Message, index: number];
   click: [click: api.Click];
   command: [command: api.UsedCommand];
-  deleted: [room: string, id: number];
+  deleted: [room: string, id: number, isMoved?: boolean];
   edited: [room: string, message: api.Message];
   ephemeral: [message: api.EphemeralMessage];
   /** The stream cannot have its `rooms`. Without a listener, the problem is thrown. */

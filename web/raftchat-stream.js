@@ -365,7 +365,7 @@ export class Stream {
       if (this.#position !== null && frame.Index <= this.#position && !frame.Deleted?.Moved) return;
       this.#position = Math.max(this.#position ?? 0, frame.Index);
       if (frame.Edited) this.#tell("edited", frame.RoomName, frame.Edited);
-      else this.#tell("deleted", frame.RoomName, frame.Deleted.ID);
+      else this.#tell("deleted", frame.RoomName, frame.Deleted.ID, ...(frame.Deleted.Moved ? [true] : []));
     } else if (frame.Changed) {
       // Several frames can share an index, so none is dropped as a repeat.
       this.#position = Math.max(this.#position ?? 0, frame.Index);

@@ -251,7 +251,13 @@ def messages(walker: Walker, team: Team) -> None:
         walker.page.focus(message)
         walker.open(walker.page.locator(f"{message} [data-act=more]"), *items)
 
-    for items in (["Remind me"], ["Delete message"], ["More…", "Forward"], ["More…", "Who reacted"]):
+    for items in (
+        ["Remind me"],
+        ["Delete message"],
+        ["More…", "Forward"],
+        ["More…", "Move…"],
+        ["More…", "Who reacted"],
+    ):
         open_menu(*items)
         walker.close()
     open_menu()

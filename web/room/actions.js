@@ -154,11 +154,13 @@ export class MessageActions {
     // A phone's sheet may cover the message.
     const heading = matchMedia("(max-width: 720px)").matches && { heading: excerpt(message, 32) };
     const show = (items) => (this.#closeMenu = showMenu(opener, [heading, ...items]));
+    const mayMove = this.hasAccount && this.canWrite && this.#rights(message).delete;
     const rare = [
       !thread && this.canWrite && { label: t("Reply in room"), icon: "reply", run: () => this.reply(message) },
       thread && { label: t("Show in room"), icon: "hash", run: () => this.#app.beside.showInRoom(ThreadOnly ? Thread : ID) },
       // Translators: a verb
       { label: t("Forward"), icon: "forward", run: () => this.#forward(room, message) },
+      mayMove && { label: t("Move…"), icon: "next", run: () => this.#move(room, message) },
       hasMouse() ? copyText : copyLink,
       this.mayPin && { label: Pinned ? t("Unpin") : /* Translators: a verb */ t("Pin"), icon: "pin", run: () => this.#togglePin(room, message) },
       Reactions?.length && { label: t("Who reacted"), icon: "users", run: () => this.#showReactions(message, opener) },
@@ -190,6 +192,12 @@ export class MessageActions {
   async #forward(room, message) {
     const loaded = await import("./forward.js").catch(() => null);
     if (loaded) loaded.showForward(this.#app, room, message);
+    else this.#view.showError(notLoadedText());
+  }
+
+  async #move(room, message) {
+    const loaded = await import("./move.js").catch(() => null);
+    if (loaded) loaded.showMove(this.#app, room, message);
     else this.#view.showError(notLoadedText());
   }
 

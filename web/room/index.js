@@ -18,6 +18,7 @@ import { mountAnnouncer } from "./aloud.js";
 import { Composer } from "./composer.js";
 import { addToHeader } from "./header.js";
 import { mountLazyEmojiPicker } from "./lazy-emoji-picker.js";
+import { followMoves } from "./moved.js";
 import { mountNextUnread } from "./next-unread.js";
 import { SideView } from "./side.js";
 import { RoomView } from "./view.js";
@@ -34,6 +35,7 @@ export function mountRoom(app) {
   acceptDrops(app, composerAt);
   mountLazyEmojiPicker(app);
   mountNextUnread(app);
+  followMoves(app);
   preloadOutsiders(app);
   addToHeader(app);
 }

@@ -59,7 +59,9 @@ export function layOut({ room, thread = 0, window, divider, marks, refused }, ou
     const { ID, User, Hook, Guest, NoAccount, ByAssistant, Gone, ReplyTo, Replies } = message;
     // A hook's, a guest's or an assistant's post must not pass under the byline of somebody else with the same name.
     const author = Hook || Guest || NoAccount ? `${User}\n${JSON.stringify(Hook ?? (Guest ? "guest" : "namesake"))}` : ByAssistant ? `${User}\nassistant` : User;
-    add(date, { key: `m${ID}`, message, quotes: quoted(ReplyTo) }, Gone ? null : author);
+    // Moved messages arrive together, but share a byline only if they were written in the same ten minutes.
+    const written = message.Moved?.PostedAt.slice(0, 15) ?? "";
+    add(date, { key: `m${ID}`, message, quotes: quoted(ReplyTo) }, Gone ? null : author + written);
     const text = ID === thread && (Replies ? repliesText(Replies) : t("No replies yet"));
     if (text) add(date, { key: "replies", line: "thread-start", text });
   }

@@ -47,7 +47,8 @@ export function quotesOf(message, { store, linked }) {
     const link = { ...typed, room: roomCalled(store.rooms, typed.room) ?? typed.room };
     const quoted = linked.get(link);
     if (!quoted) return [];
-    const where = (roomOf(store, link.room).direct ? "" : "#") + titleOf(store, link.room);
+    const { room } = linked.placeOf(link);
+    const where = (roomOf(store, room).direct ? "" : "#") + titleOf(store, room);
     return { ...link, message: quoted, where };
   });
 }
@@ -64,7 +65,8 @@ export const quoteInputs = (quotes) => quotes.flatMap(({ message, where }) => [m
 
 /** @param {Quote} quote @param {number} tabIndex */
 export function linkedView({ room, id, message, where }, tabIndex) {
-  const { Hook, PostedAt } = message;
+  const { Hook } = message;
+  const { PostedAt } = message.Moved ?? message;
   return html`
     <a class="linked" href=${permalink(room, id)} tabindex=${tabIndex} data-act="linked" @click=${followAgain}>
       <span class="linked-by">

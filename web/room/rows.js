@@ -11,7 +11,7 @@ import { excerpt } from "../text/excerpt.js";
 import { linkCount } from "../text/room-names.js";
 import { errorText, notSentText } from "../text/words.js";
 import { authorAvatar } from "../ui/avatar.js";
-import { clockText, fullText, permalink } from "../ui/element.js";
+import { briefText, clockText, fullText, permalink } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
 import { icon } from "../ui/icons.js";
 import { authorView, statusView } from "../ui/person-name.js";
@@ -62,7 +62,8 @@ export function messageContent(message, time, grouped, { me, rooms, actions }, q
 function messageRow({ key, message: stored, grouped, quotes }, context) {
   const message = slots.liveMessages.first(stored, context.timeline.room) ?? stored;
   const { timeline, me, rooms, actions, currentKey, hoveredKey, markedID } = context;
-  const { ID, PostedAt, Pinned, Reactions, Replies } = message;
+  const { ID, Moved, Pinned, Reactions, Replies } = message;
+  const { PostedAt } = Moved ?? message;
   const { room, thread } = timeline;
   const { hasAccount } = actions;
   const parent = quotes && timeline.quotes.get(quotes);
@@ -88,11 +89,15 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
       const [author, mention] = [target.closest(AUTHOR), target.closest(".mention[data-user]")];
       if (author || mention) actions.author(author ? message : { User: mention.dataset.user }, author ?? mention);
     };
+    // It stands below the date of its move, so an earlier day must be named.
+    const isOlder = Moved && !grouped && posted.toDateString() !== new Date(message.PostedAt).toDateString();
+    const movedTime = isOlder ? `${briefText(posted)}, ${clockText(posted)}` : null;
     // Formatting dates is slow, and only a row in use can show a tooltip.
     const time = html`
       <a class="when" href=${permalink(room, ID)} tabindex=${tabIndex}>
-        <time datetime=${PostedAt} title=${inUse ? fullText(posted) : null}>${clockText(posted)}</time>
+        <time datetime=${PostedAt} title=${inUse ? fullText(posted) : null}>${movedTime ?? clockText(posted)}</time>
       </a>
+      ${Moved && !grouped && html`<span class="moved-tag">${/* Translators: beside a message's time */ t("moved")}</span>`}
       ${saved && !grouped && savedView()}`;
     const button = (name, label) => html`
       <button class=${inUse ? "icon-button act" : null} type="button" data-act=${name} tabindex=${tabIndex}

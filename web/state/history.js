@@ -153,16 +153,26 @@ export class History {
       }
       timeline.loaded();
       if (root) this.#store.changed("thread", { thread: root, id: target });
+      else this.#reportMissing(room, target);
     } catch (problem) {
       if (isStale()) return;
       wanted.done = null;
       if (problem.passing) this.showCached();
       else if (this.#standIn.isShown) timeline.window.clear();
       if (!problem.passing) this.#cache.forget(room);
+      if (!problem.passing) this.#reportMissing(room, target);
       if (this.#standIn.isShown) timeline.loaded();
       else timeline.fail(errorText(problem), problem.status === 400 || problem.status === 422);
       if (problem.passing) this.#retry = setTimeout(() => isStale() || this.loadAgain(), RETRY_MS);
     }
+  }
+
+  // The topic "missing" names a linked message, or a thread's first, that is not there. It may have been moved.
+  #reportMissing(room, target) {
+    const { thread, window } = this.#timeline;
+    const id = thread || target;
+    const found = window.find(id);
+    if (id && (found ? found.Gone : !(thread && window.hasOlder))) this.#store.changed("missing", { room, id, isThread: Boolean(thread) });
   }
 
   // Shows what the cache has of the room that is being loaded. The load stays wanted, so nothing counts as read.

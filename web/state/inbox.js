@@ -131,6 +131,8 @@ export class Inbox {
     const [store, chat] = [this.#store, this.#chat];
     chat.on("message", (room, message) => {
       const item = { room, message, isFollowed: Boolean(this.#threads.follows(message.Thread)) };
+      // Whether a moved message was read before, only the cluster knows.
+      if (message.Moved) return this.#belongs(item) && this.#want(SPREAD_MS);
       if (!this.#belongs(item)) return this.#askIfUrgent(item);
       this.#items.set(message.ID, item);
       this.#update(true);

@@ -7,7 +7,7 @@ const RETRY_MS = 5000;
 const FRESH_MS = 5 * 60_000; // no frame tells that retention has removed a message
 
 /** @typedef {import("../text/links.js").Place} Place */
-/** @typedef {Place & { message: import("../protocol.js").Message | null, dueAt: number, isKnown?: boolean }} Entry `dueAt`: from then on, it is read again. */
+/** @typedef {Place & { message: import("../protocol.js").Message | null, dueAt: number, isKnown?: boolean, movedTo?: Place }} Entry `dueAt`: from then on, it is read again. */
 
 const keyOf = (/** @type {Place} */ { room, id }) => `${id} ${room}`;
 
@@ -36,6 +36,7 @@ export class LinkedMessages {
       this.#known.set(keyOf(change), { ...change, isKnown: true, dueAt: now() + FRESH_MS });
       store.changed("linked");
     });
+    chat.on("deleted", (room, id, isMoved) => isMoved && this.#known.delete(keyOf({ room, id })) && store.changed("linked"));
     chat.on("reset", () => this.#forget());
     // A resumed stream does not repeat the loss of a room.
     chat.on("hello", () => {
@@ -44,18 +45,25 @@ export class LinkedMessages {
     });
   }
 
+  /** Where the message is now, as far as that is known. @param {Place} place @returns {Place} */
+  placeOf(place) {
+    const { movedTo } = this.#known.get(keyOf(place)) ?? {};
+    return movedTo ? this.placeOf(movedTo) : place;
+  }
+
   /** The message, or null if there is none to show. @param {Place} place */
   get(place) {
-    return this.#known.get(keyOf(place))?.message ?? null;
+    return this.#known.get(keyOf(this.placeOf(place)))?.message ?? null;
   }
 
   /** Whether the message is known to be deleted or hidden. @param {Place} place */
   isGone(place) {
-    return Boolean(this.#known.get(keyOf(place))?.isKnown) && !this.get(place);
+    return Boolean(this.#known.get(keyOf(this.placeOf(place)))?.isKnown) && !this.get(place);
   }
 
-  /** Reads the message unless it is known and recent. @param {Place} place */
-  async want(place) {
+  /** Reads the message unless it is known and recent. @param {Place} link */
+  async want(link) {
+    const place = this.placeOf(link);
     const key = keyOf(place);
     if (this.#fetching >= PARALLEL_MAX || (this.#known.get(key)?.dueAt ?? 0) > this.#now()) return;
     const entry = { ...place, message: this.get(place), dueAt: Infinity };
@@ -67,7 +75,9 @@ export class LinkedMessages {
     try {
       const cursor = { after: place.id - 1, ...(!this.#store.ready && { consistency: /** @type {const} */ ("local") }) };
       const [message] = (await this.#chat.messages(place.room, cursor, 1)).messages;
-      Object.assign(entry, { message: message?.ID === place.id ? message : null, isKnown: true, dueAt: this.#now() + FRESH_MS });
+      Object.assign(entry, { message: message?.ID === place.id ? message : null });
+      const moved = entry.message ? null : await this.#chat.moved(place.room, place.id);
+      Object.assign(entry, { movedTo: moved && { room: moved.RoomName, id: moved.ID }, isKnown: true, dueAt: this.#now() + FRESH_MS });
     } catch (problem) {
       if (/** @type {any} */ (problem).passing) entry.dueAt = this.#now() + RETRY_MS;
       else Object.assign(entry, { message: null, isKnown: true, dueAt: this.#now() + FRESH_MS });

@@ -318,7 +318,7 @@ export class Session {
     if (isNew && this.#unread.isShared && !known.role) known.joined = false;
     if (message.ID > known.lastID) Object.assign(known, { lastID: message.ID, lastAt: message.PostedAt });
     const entry = [...store.outbox.values()].filter(({ waiting }) => !waiting).find(
-      (each) => each.room === room && each.text === message.Message && each.user === message.User && !each.seen,
+      (each) => !message.Moved && each.room === room && each.text === message.Message && each.user === message.User && !each.seen,
     );
     // The user may have written it in another tab or browser, or under an earlier name.
     const own = this.#posted.delete(message.ID) || Boolean(entry) || (message.User === store.name && store.name !== "" && !isNoteToSelf(store, room, message));
@@ -331,7 +331,7 @@ export class Session {
     store.changed("rooms");
     // A machine that wakes up receives everything it missed.
     const isRecent = this.#now() - Date.parse(message.PostedAt) < NEWS_MS;
-    if (isRecent) whenWhole(this.#chat, message, (whole) => store.changed("arrived", { room, message: whole, own, mentioned }));
+    if (isRecent && !message.Moved) whenWhole(this.#chat, message, (whole) => store.changed("arrived", { room, message: whole, own, mentioned }));
   }
 
   // index: the edit's place in the log, if that is known.

@@ -70,8 +70,8 @@ export class Threads {
     });
     chat.on("message", (room, message) => {
       if (room !== store.room || !message.Thread) return;
-      const { ID, User, PostedAt, Thread, ThreadOnly } = message;
-      remember(this.#live, Thread, [...(this.#live.get(Thread) ?? []), { ID, User, PostedAt, Thread, ThreadOnly }]);
+      const { ID, User, PostedAt, Thread, ThreadOnly, Moved } = message;
+      remember(this.#live, Thread, [...(this.#live.get(Thread) ?? []), { ID, User, PostedAt, Thread, ThreadOnly, Moved }]);
       store.changed("threads");
     });
     chat.on("deleted", (room, id) => {
@@ -112,7 +112,7 @@ export class Threads {
     const lastAt = live.at(-1)?.PostedAt ?? known?.thread.LastReplyAt;
     if (!lastAt) return null;
     const people = new Set([...live.map(({ User }) => User).reverse(), ...(known?.thread.People ?? [])]);
-    const unseen = account ? live.filter((reply) => reply.User !== name && !this.isRead(room, reply)) : [];
+    const unseen = account ? live.filter((reply) => reply.User !== name && (!reply.Moved || this.follows(ID)) && !this.isRead(room, reply)) : [];
     return { unread: (known ? this.#unreadOf(known) : 0) + unseen.length, people: [...people].slice(0, PEOPLE_MAX), lastAt };
   }
 

@@ -113,14 +113,15 @@ export class Unread {
   }
 
   // Returns whether the message is news. own: the user wrote it, here or elsewhere.
-  arrived(name, { ID, ThreadOnly }, { own, mentioned }) {
+  arrived(name, { ID, ThreadOnly, Moved }, { own, mentioned }) {
     const tally = this.#tally(name);
     if (ID <= tally.heard) return false;
     tally.heard = ID;
     if (ID > tally.lastID) Object.assign(tally, { lastID: ID, total: tally.total + 1 });
     const { unread, some, joined } = this.#store.rooms.get(name);
-    const joins = !joined && (own || mentioned);
-    if (!own && !ThreadOnly) tally.add(ID, mentioned);
+    const joins = !joined && !Moved && (own || mentioned);
+    // If a moved message was unread, the cluster sends a new count.
+    if (!own && !ThreadOnly && !Moved) tally.add(ID, mentioned);
     if (this.isShared) {
       if (joins || !tally.hasRecord) this.#recount(name);
     } else {
@@ -197,7 +198,7 @@ export class Unread {
       const me = this.#store.name;
       Object.assign(tally, { from: after, unchecked: page.index < tally.changedAt });
       tally.dropUpTo(page.index);
-      const counted = page.messages.filter(({ User, ThreadOnly }) => User !== me && !ThreadOnly);
+      const counted = page.messages.filter(({ User, ThreadOnly, Moved }) => User !== me && !ThreadOnly && !Moved);
       for (const each of counted) tally.add(each.ID, this.mentionsUser(name, each));
       if (tally.unchecked) this.#recount(name);
     }

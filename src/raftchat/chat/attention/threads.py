@@ -236,9 +236,10 @@ class Threads(TablePart, ThreadRows):
         thread = self.get(key, root) or Thread(is_begun=old is not None and old.is_begun and not moved.is_reply)
         before, since = self.places(key, root), max(root, copy - 1)
         choices = dict.fromkeys(_people_of_reply(state, key, copy, moved.fields)[1], True) if moved.is_reply else {}
-        if old is not None:
-            choices |= {each: at.following for each, at in self.places(moved.key, moved.thread).items() if at.since}
-        places = before | {
+        earlier = self.places(moved.key, moved.thread) if old is not None else {}
+        choices |= {account: place.following for account, place in earlier.items() if place.since}
+        places = {account: NO_PLACE for account in earlier if _may_follow(state, account, key)} | before
+        places |= {
             account: Place(following, since, place.read_id)
             for account, following in choices.items()
             if not (place := before.get(account, NO_PLACE)).since and _may_follow(state, account, key)

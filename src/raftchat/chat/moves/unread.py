@@ -24,8 +24,8 @@ def unread_by(state: ChatState, moved: MessageMoved) -> dict[int, bool]:
     concerned = {
         *named,
         *state.directs.people.get(moved.target, ()),
-        *state.threads.followers(moved.target, moved.target_thread),
-        *(state.threads.followers(moved.key, moved.thread) if moved.is_with_thread else ()),
+        *state.threads.places(moved.target, moved.target_thread),
+        *(state.threads.places(moved.key, moved.thread) if moved.is_with_thread else ()),
     }
     if not moved.is_reply:
         concerned.update(account for account in state.accounts.by_id if is_in_room(state, account, moved.target))
