@@ -7,7 +7,7 @@ import { roomOf, titleOf } from "../frame/rooms.js";
 import { authorName } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
-import { t, tn } from "../text/i18n.js";
+import { sentences, t, tn } from "../text/i18n.js";
 import { searchField } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
@@ -79,8 +79,13 @@ async function submit() {
   for (mine.left = there.Left; mine.left && asked === mine && dialog.open; ) {
     dialog.draw();
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-    const later = await app.chat.moved(room, message.ID).catch((problem) => ({ Left: problem.passing ? mine.left : 0 }));
-    mine.left = later.Left;
+    try {
+      mine.left = (await app.chat.moved(room, message.ID)).Left;
+    } catch (problem) {
+      if (/** @type {any} */ (problem).passing || asked !== mine) continue;
+      dialog.close();
+      return snackbar(t("The message or its new room is gone. Some replies may have stayed here."));
+    }
   }
   if (asked !== mine || !dialog.open) return;
   dialog.close();
@@ -107,6 +112,8 @@ const newReadersText = (count) => count
 function choice() {
   const { query, newReaders } = asked;
   const [toRooms, toThreads] = [rooms(), threads()];
+  // A whole thread mostly goes to another room, and a single message into a thread.
+  const groups = [group(t("To a room"), toRooms), group(t("Into a thread"), toThreads)];
   const search = (/** @type {string} */ text) => {
     Object.assign(asked, { query: text, chosen: undefined, newReaders: undefined });
     form.setStatus("");
@@ -114,8 +121,7 @@ function choice() {
   return form.view(submit, html`
     ${searchField("find-move-target", t("Find a room or message, or paste a link"), query, search)}
     <div id="move-targets">
-      ${group(t("Into a thread"), toThreads)}
-      ${group(t("To a room"), toRooms)}
+      ${asked.message.Replies ? groups : groups.reverse()}
       ${!toRooms.length && !toThreads.length && html`<p class="help">${t("Nothing found.")}</p>`}
     </div>
     ${newReaders !== undefined && html`<p class="status-line bad" id="move-warning" role="alert">${newReadersText(newReaders)}</p>`}
@@ -129,17 +135,17 @@ function progress(left) {
   const text = tn("{count} reply is still on its way.", "{count} replies are still on their way.", left);
   return html`
     <progress id="move-progress" max=${all} value=${all - left} aria-label=${text}></progress>
-    <p class="help">${text} ${t("You can close this. The move goes on.")}</p>`;
+    <p class="help">${sentences(text, t("You can close this. The move goes on."))}</p>`;
 }
 
 function view() {
   const { message, left } = asked;
   const { Replies = 0 } = message;
+  const withReplies = Replies ? tn("{count} reply moves with it.", "{count} replies move with it.", Replies) : "";
   return html`
     ${dialog.heading(Replies ? t("Move thread") : t("Move message"))}
-    <p class="help" id="move-about">“<bdi>${excerpt(message, 80)}</bdi>”
-      ${Replies > 0 && tn("Its {count} reply moves too.", "Its {count} replies move too.", Replies)}
-      ${t("Nobody is notified, and old links keep working.")}</p>
+    <p id="move-quote">“<bdi>${excerpt(message, 80)}</bdi>”</p>
+    <p class="help" id="move-about">${sentences(withReplies, t("Nobody is notified, and old links keep working."))}</p>
     ${left ? progress(left) : choice()}`;
 }
 

@@ -97,7 +97,7 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
       <a class="when" href=${permalink(room, ID)} tabindex=${tabIndex}>
         <time datetime=${PostedAt} title=${inUse ? fullText(posted) : null}>${movedTime ?? clockText(posted)}</time>
       </a>
-      ${Moved && !grouped && html`<span class="moved-tag">${/* Translators: beside a message's time */ t("moved")}</span>`}
+      ${Moved && !message.Thread && !grouped && html`<span class="moved-tag">${/* Translators: beside a message's time */ t("moved")}</span>`}
       ${saved && !grouped && savedView()}`;
     const button = (name, label) => html`
       <button class=${inUse ? "icon-button act" : null} type="button" data-act=${name} tabindex=${tabIndex}

@@ -114,6 +114,7 @@ const WORDINGS = {
   "close poll": ({ actor, last, start }) => tx("{actor} asked to close poll {number} in the room {room}.", { actor, number: last, room: start }),
   "reopen poll": ({ actor, last, start }) => tx("{actor} asked to reopen poll {number} in the room {room}.", { actor, number: last, room: start }),
   "delete message": ({ actor, last, start }) => tx("{actor} asked to delete message {number} in the room {room}.", { actor, number: last, room: start }),
+  "move message": ({ actor, last, start }) => tx("{actor} asked to move message {number} of the room {room}.", { actor, number: last, room: start }),
   "set retention": ({ actor, of }) => firstComplete(
     tx("{actor} asked to set retention limits for the room {room}.", { actor, room: of }),
     tx("{actor} asked to set retention limits for all rooms.", { actor }),

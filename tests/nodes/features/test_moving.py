@@ -58,7 +58,7 @@ def test_a_thread_moves_whole_while_people_answer_and_the_leader_is_killed(three
         asked(survivor, "PUT", "/hooks/outgoing", body={"Allowed": [receiver.url]}).raise_for_status()
         asked(survivor, "POST", "/rooms/support/hooks", body={"Target": receiver.url}).raise_for_status()
         asked(survivor, "POST", "/me/devices", eve, phone.subscription).raise_for_status()
-        repeated = {"reply_to": root, "thread_only": True, "key": "before the move"}
+        repeated = {"reply_to": root, "thread_only": True, "key": "before-the-move"}
         late["late 0"] = answerer.post("general", "late 0", **repeated).id
 
         def answer() -> None:
@@ -89,6 +89,7 @@ def test_a_thread_moves_whole_while_people_answer_and_the_leader_is_killed(three
     assert not [each.text for each in receiver.got if "Moved" in json.loads(each.body)["Post"]]
     assert not [text for text in phone.texts if "old" in text]
     leader.start()
+    leader.wait_ready()
     wait_for("the old leader has caught up", lambda: "the end @eve" in leader.texts("support"), 60)
     for node in three_nodes:
         assert node.history("general") == []
@@ -96,7 +97,7 @@ def test_a_thread_moves_whole_while_people_answer_and_the_leader_is_killed(three
         copies = [each for each in thread if each["Message"].startswith("old")]
         assert list(map(content, copies)) == list(map(content, before))
         assert Counter(each["Message"] for each in thread if each not in copies) == Counter(late.keys())
-    assert [(links[id].room_name, links[id].id) for id in old_ids] == [("support", each["ID"]) for each in copies]
+    assert [(links[id].room, links[id].id) for id in old_ids] == [("support", each["ID"]) for each in copies]
     assert [each["ReplyTo"] for each in copies[1:]] == [links[each["ReplyTo"]].id for each in before[1:]]
     with Person(other, eve) as reader:
         assert all(reader.sees(f"content{number}".encode()) for number in range(0, replies, 5))

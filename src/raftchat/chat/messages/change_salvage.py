@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.change_rows import Change, ChangeRows
+from raftchat.chat.messages.message import members_in
 from raftchat.chat.salvage import SalvageSource
 
 Totals = dict[bytes, tuple[int, int]]
@@ -66,6 +67,8 @@ def _traces(
     for index, kind, key in source.entries():
         if not matters(key, index):
             continue
+        if kind == KIND_POST and doubted and (original := _original_of(source, rows, index)) in doubted:
+            traced[original] = Change(doubted[original], index, True)
         if kind == KIND_POST and _are_rows_lost(source, key, index) and rows.of(index) is None:
             doubted[index] = key
             if not source.has_text(index):
@@ -78,6 +81,13 @@ def _traces(
             if doubted.get(number) == key and not (before and before.deleted and before.entry != number):
                 traced[number] = Change(key, index, kind == KIND_DELETE)
     return doubted, traced
+
+
+def _original_of(source: SalvageSource, rows: ChangeRows, index: int) -> int:
+    """Return the message that a post has deleted because it is its copy, or 0."""
+    value = source.value_of(index)
+    is_copy = b'"Moved":{"ID":' in value and not rows.is_void(index)
+    return int(members_in(value).get("Moved", {}).get("ID", 0)) if is_copy else 0
 
 
 def _are_rows_lost(source: SalvageSource, key: bytes, message_id: int) -> bool:

@@ -45,8 +45,8 @@ def _forms_of_original(state: ChatState, moved: MessageMoved) -> list[rule.Field
         return [shown]
     shown["Thread"] = moved.thread
     quiet = shown | {"ThreadOnly": True}
-    if not moved.is_reply:
-        return [shown, quiet]  # A reply that becomes a first message was one of the two.
+    if not moved.is_reply or moved.target in state.room_settings.restricted:
+        return [shown, quiet]  # Its new place decides on `ThreadOnly`, so it was either.
     return [quiet if "ThreadOnly" in moved.fields else shown]
 
 

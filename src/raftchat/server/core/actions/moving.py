@@ -80,7 +80,7 @@ async def move(
         given = BeginMove(id, session.account.id, target.decode(), reply_to, is_own, may_show_more)
         _require_possible(services, room, given)
         if manager:
-            await manager.audit(services, "move message", f"{room.decode()} {id} {target.decode()}")
+            await manager.audit(services, "move message", f"{room.decode()} {id}")
         _begin_threads(services, room, id, target, reply_to)
         await commit_account_change(services, session, given.command(room))
     return await _arrival(services, session, room, id)

@@ -20,7 +20,6 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AbstractAsyncContextManager, suppress
 from functools import partial
-from urllib.parse import quote
 
 import orjson
 from msgspec.structs import replace
@@ -65,6 +64,7 @@ Upload = AbstractAsyncContextManager[tuple[NewPost, Sequence[IncomingFile]]]
 """A context manager that receives a post and its files. On exit, it drops the files that were not stored."""
 
 
+REPLY_THERE = "This thread was moved. Reply at its new place."
 _NO_RIGHT = ("room_forbidden", "room_private", "room_archived", "room_in_trash", "account_disabled")
 
 
@@ -81,15 +81,8 @@ class ThreadMoved(RefusedUnlessRepeated):
     """A reply that has passed the checks at its thread's new place. `first_answer` posts it there."""
 
     def __init__(self, room: bytes, target: bytes, value: bytes) -> None:
-        super().__init__(
-            Problem("thread_moved", "This thread was moved. Reply at its new place."), room, repeatable(value)
-        )
+        super().__init__(Problem("thread_moved", REPLY_THERE), room, repeatable(value))
         self.target, self.value_at_target = target, value
-
-    def segment_of(self, services: Services, posted: Posted) -> bytes:
-        """Return the room in which the reply was posted, as it stands in a path."""
-        room = self.target if services.replica.stored_fields(self.target, posted.id) else self.room
-        return quote(room, safe="").encode()
 
 
 declare("thread_moved", Kind(409, False, "This thread was moved to a room in which you may not write."))
@@ -120,6 +113,12 @@ async def post_as_hook(
         return await first_answer(services, None, refused, key, hook)
     await store_on_majority(services, files)
     return await commit(services, None, room, value, key, hook)
+
+
+def room_of_posted(services: Services, room: bytes, posted: Posted) -> bytes:
+    """Return the room that has a new post. For a reply to a moved thread, that is not the one which was asked for."""
+    entry = services.replica.post(posted.id) if services.replica.state.moves.targets else None
+    return room if entry is None else entry.key
 
 
 def _value_for_hook(services: Services, hook: int, room: bytes, new: NewPost) -> bytes:

@@ -75,9 +75,9 @@ def _message_at(replica: Replica, room: bytes, us: int) -> int | None:
 
 
 def parent_of(replica: Replica, room: bytes, thread_ts: str) -> int | None:
-    """A live message to reply to in that thread, which goes on without its first one. Raises the log's read errors."""
+    """A live or moved message to reply to in that thread, which outlives its first. Raises the log's read errors."""
     first = message_of(replica, room, thread_ts)
-    if first is None or replica.stored_fields(room, first) is not None:
+    if first is None or replica.stored_fields(room, first) is not None or replica.state.moves.redirect(room, first):
         return first
     return next(iter(replica.replies(room, first)), None)
 

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, NamedTuple
+from urllib.parse import quote
 
 from uvicorn.protocols.http.flow_control import HIGH_WATER_LIMIT
 
@@ -28,6 +29,7 @@ from raftchat.server.core.actions.posting import (
     must_wait,
     prepare,
     propose_post,
+    room_of_posted,
 )
 from raftchat.server.core.actions.writers import Writer, admit, failed
 from raftchat.server.core.http.json_body import json_of
@@ -121,7 +123,7 @@ class PostCycle(FastCycle):
         except RefusedUnlessRepeated as refused:
             posted = await first_answer(self._services, writer.session, refused, self._key)
             if isinstance(refused, ThreadMoved):
-                self._segment = refused.segment_of(self._services, posted)
+                self._segment = quote(room_of_posted(self._services, room, posted), safe="").encode()
             self._decided(posted)
             return
         warnings = post_warnings(writer.session, new, has_preview=has_preview(value))

@@ -57,6 +57,7 @@ MESSAGE = api.shape(
     _ALWAYS,
     **_UNCHANGED,
     Hook=described(FLAG, "A program posted it through a webhook, so User proves nothing."),
+    WrittenAt=described(TEXT, "Of a message that was moved here at PostedAt."),
     Poll=described(TEXT, "Of a poll: single or multiple choice. A vote is a reaction with an option's number emoji."),
     Shortened=described(FLAG, "read_room with Around=ID and Limit=1 has the whole text."),
     Files=array(api.shape(FILE)),
@@ -73,6 +74,8 @@ def brief(post: Json, *, whole_text: bool = False, text_max: int = TEXT_MAX) -> 
         shown |= {"Message": post["Message"][:text_max] + "…", "Shortened": True}
     if "Hook" in post:
         shown["Hook"] = True
+    if "Moved" in post:
+        shown["WrittenAt"] = post["Moved"]["PostedAt"]
     if files := post.get("Files"):
         shown["Files"] = [{name: file[name] for name in FILE} for file in files]
     if poll := poll_in(post):

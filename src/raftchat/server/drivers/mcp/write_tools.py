@@ -11,7 +11,7 @@ from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.chat.tasks.commands import State
 from raftchat.chat.tasks.rendering import task_json
 from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
-from raftchat.server.core.actions.posting import post
+from raftchat.server.core.actions.posting import post, room_of_posted
 from raftchat.server.core.actions.reacting import react
 from raftchat.server.core.actions.read_access import reach_room, stored_message
 from raftchat.server.core.actions.tasks import set_task
@@ -80,6 +80,7 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
     key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
     draft = Draft(wish.message, members={"ByAssistant": True, "Urgent": wish.urgent})
     posted = await post(services, writer, room, NewPost(draft, reply), key)
+    room = room_of_posted(services, room, posted)
     found = stored_message(services, room, posted.id) if wish.urgent else None
     missed = not_rung(services, context.session, room, found.members) if found else {}
     return {

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from typing import Any
+from urllib.parse import quote
 
 from starlette.types import Receive, Scope, Send
 
@@ -143,7 +144,7 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
     except RefusedUnlessRepeated as refused:
         outcome = await posting.first_answer(services, session, refused, key)
         if isinstance(refused, posting.ThreadMoved):
-            segment = refused.segment_of(services, outcome)
+            segment = quote(posting.room_of_posted(services, room, outcome), safe="").encode()
     services.counters.observe_post(services.clock_s() - began_s)
     answer, location = created(segment, outcome)
     headers = [

@@ -82,6 +82,8 @@ class Shapes:
                 "subtype": "assistant_app_thread",
                 "assistant_app_thread": {"title": shown["text"], "artifacts": []},
             }
+        if "Moved" in served:  # Slack has no such field, and `ts` must follow from the ID.
+            shown["written_at"] = time_ms_of(served["Moved"]["PostedAt"]) // 1000
         if "Streaming" in served:
             shown["streaming_state"] = _STREAMING_STATES.get(served["Streaming"], "errored")
         if "Thread" in served:

@@ -324,3 +324,15 @@ def test_mail_that_gets_no_turn_is_to_be_sent_again(real: Support, monkeypatch: 
     monkeypatch.setattr(mail_reader, "_WAIT_MAX_S", 0)
     refused = real.deliver(mail())
     assert (refused.status_code, refused.json()["code"], real.posts()) == (503, "mail_not_read", [])
+
+
+def test_an_answer_to_a_moved_mail_joins_its_thread_in_the_new_room(support: Support) -> None:
+    first = support.posted(mail())["ID"]
+    assert support.create("sales", support.yan).is_success
+    copy = support.ask("POST", f"/rooms/ops/messages/{first}/move", support.root, {"Room": "sales"}).json()["ID"]
+    assert support.deliver(answer("Any news?", "2", "1")).text == "ok"
+    assert [(each.get("Thread"), "Moved" in each) for each in support.posts("sales")] == [(None, True), (copy, False)]
+    assert support.posts() == []
+    for each in support.posts("sales"):
+        assert support.ask("DELETE", f"/rooms/sales/messages/{each['ID']}", support.root).is_success
+    assert support.rows() == [0, 0]

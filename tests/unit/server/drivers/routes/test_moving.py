@@ -7,18 +7,26 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
+from urllib.parse import urlsplit
 
 import pytest
 
+from raftchat.backup.lost_rows import salvage_rows
+from raftchat.backup.table_repair import LostKeys
 from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.server.jobs.moving import Moving
+from raftchat.table.keyspace import Keyspace
 from tests.support.server.moves import Movers, running_movers
 from tests.support.server.people import FAST
 from tests.support.server.team import ADMIN, NAME, Office
 from tests.support.server.worker import running
+from tests.support.storage.exports import Outcome, lines
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture
@@ -266,3 +274,53 @@ def test_a_stream_shows_a_move_as_a_deletion_and_a_post_also_when_it_resumes(tea
 def test_a_copy_opens_no_task_in_a_room_that_has_one_for_each_thread(team: Movers) -> None:
     team.commit(ChangeSettings.of({"TaskPerThread": True}).command(b"b"))
     assert "Task" not in team.get(team.moved(team.zoe, team.write(team.zoe, "no request"), Room="b"))
+
+
+def test_a_reader_who_does_not_follow_a_thread_finds_no_news_in_it_after_its_move(team: Movers) -> None:
+    root = team.write(team.zoe, "root")
+    first, _ = team.reply(team.zoe, root, "one"), team.reply(team.zoe, root, "two")
+    team.thread(team.yan, root, ReadID=first)
+    copy = team.moved(team.zoe, root, Room="b")
+    path = f"/me/threads/b?ids={copy}"
+    assert [team.ask("GET", path, each).json()[0]["Unread"] for each in (team.yan, team.bob)] == [1, 0]
+
+
+def test_a_move_brings_no_reply_into_the_view_of_an_announcement_room(team: Movers) -> None:
+    announcement, root = team.write(team.zoe, "News", "b"), team.write(team.bob, "root")
+    team.write(team.bob, "look at me", ReplyTo=root)
+    team.commit(ChangeSettings.of({"Announcements": True}).command(b"b"))
+    team.moved(team.bob, root, Room="b", ReplyTo=announcement)
+    assert [each["ThreadOnly"] for each in team.replies(announcement)] == [True, True]
+
+
+@pytest.mark.slow
+def test_a_purge_deletes_moved_messages_of_the_account_and_its_hooks(team: Movers) -> None:
+    root = team.write(team.zoe, "root")
+    hook = urlsplit(team.ask("POST", "/rooms/a/hooks", team.bob, {}).json()["URL"]).path
+    team.reply(team.bob, root, "by bob")
+    assert team.ask("POST", hook, body={"text": "by his hook", "thread_ts": str(root)}).text == "ok"
+    copy = team.moved(team.zoe, root, Room="b")
+    assert team.ask("POST", hook, body={"text": "late", "thread_ts": str(root)}).text == "ok"
+    assert texts(team.replies(copy)) == ["by bob", "by his hook", "late"]
+    team.commit(begin_purge(team.account("bob"), ADMIN))
+    wait_for("the purge has ended", lambda: not team.state.purges)
+    assert team.replies(copy) == []
+
+
+@pytest.mark.slow
+def test_an_import_keeps_both_times_of_a_moved_message(tmp_path: Path) -> None:
+    written = {"PostedAt": "2020-01-01T00:00:00.000Z"}
+    line = {"RoomName": "a", "ID": 9, "PostedAt": "2021-01-01T00:00:00.000Z", "User": "zoe", "Message": "moved"}
+    outcome = Outcome(tmp_path, ("jsonl", lines(tmp_path / "in.jsonl", line | {"Moved": {"ID": 3} | written})))
+    assert (outcome.column("PostedAt"), outcome.column("Moved")) == ([line["PostedAt"]], [written])
+
+
+def test_salvage_rebuilds_the_lost_index_of_redirects(team: Movers) -> None:
+    team.write(team.yan, "Hello.", "b")
+    team.moved(team.zoe, team.write(team.zoe, "unread by yan"), Room="b")
+    state = team.worker.call(team.state.copy)
+    whole = state.state_hash()
+    Keyspace(state.table, Space.ORIGINALS_OF_COPY).cut()
+    lost = LostKeys(bytes([Space.ORIGINALS_OF_COPY]), bytes([Space.ORIGINALS_OF_COPY, 0xFF]))
+    assert salvage_rows(state, [lost], None, [], has_gaps=False, spill=lambda: None) == []
+    assert state.state_hash() == whole

@@ -405,3 +405,14 @@ def test_retry_that_adds_keep_unread_posts_the_reply_only_once(desk):
     answers = [desk.ask("POST", "/rooms/hall", key, **reply, **more).json() for more in ({}, {"KeepUnread": True})]
     assert answers[0] == answers[1]
     assert [post["ID"] for post in desk.posts() if post["Message"] == "hi"] == [answers[0]["ID"]]
+
+
+def test_a_scheduled_reply_follows_its_moved_thread(desk):
+    desk.schedule(ReplyTo=desk.first)
+    moved = desk.team.ask("POST", f"/rooms/hall/messages/{desk.first}/move", desk.team.zoe, {"Room": NAME}).json()
+    desk.at_second(61)
+    assert [(each["Message"], each.get("Thread")) for each in desk.posts(NAME)] == [
+        ("first", None),
+        ("later", moved["ID"]),
+    ]
+    assert desk.listed() == []

@@ -6,7 +6,7 @@ import orjson
 
 from raftchat.server.core.actions.editing import delete, edit
 from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
-from raftchat.server.core.actions.posting import post
+from raftchat.server.core.actions.posting import post, room_of_posted
 from raftchat.server.core.actions.read_access import stored_message
 from raftchat.server.core.actions.rooms import open_direct
 from raftchat.server.core.services.room_addresses import room_called
@@ -27,7 +27,7 @@ async def _post_message(call: Call) -> Json:
     new = NewPost(draft, reply_of(call, room), files=linked_files(call, room, draft, is_keyed=key is not None))
     posted = await post(call.services, call.writer, room, new, key)
     await call.services.wait_applied(posted.id)  # A repeated post may have gone through another node.
-    return answer_of(call, room, posted.id)
+    return answer_of(call, room_of_posted(call.services, room, posted), posted.id)
 
 
 @method("chat.update", writes=True, errors={"not_author": "cant_update_message", "auth_open": "cant_update_message"})

@@ -14,7 +14,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ALT_MAX_BYTES, ATTACHMENTS_MAX, Attachment, checked_name
 from raftchat.chat.files.tickets import Ticket
 from raftchat.server.core.actions.new_post import NewPost
-from raftchat.server.core.actions.posting import post
+from raftchat.server.core.actions.posting import post, room_of_posted
 from raftchat.server.core.files.rights import own_upload, readable_file, uploader_of
 from raftchat.server.core.files.storing import require_upload_quota
 from raftchat.server.core.http.problems import Problem, refused_body
@@ -72,8 +72,9 @@ async def _complete_upload(call: Call) -> Json:
         key = sha256(b" ".join((room, *map(str.encode, tickets)))).hexdigest().encode()
         posted = await post(call.services, call.writer, room, new, key)
         await call.services.wait_applied(posted.id)
-        if not at and (served := served_message(call, room, posted.id)) is not None:
-            shown = call.shapes.message(room, served)["files"]
+        place = room_of_posted(call.services, room, posted)
+        if not at and (served := served_message(call, place, posted.id)) is not None:
+            shown = call.shapes.message(place, served)["files"]
     return {"files": shown}
 
 
