@@ -55,7 +55,7 @@ class Movers(Office):
     def replies_held_back(self) -> Iterator[None]:
         """Let the leader move only the first message of each order."""
         copies = Moving._copies
-        with patch.object(Moving, "_copies", lambda job, order: [] if order.count else copies(job, order)):
+        with patch.object(Moving, "_copies", lambda job, order: [] if order.done else copies(job, order)):
             yield
 
 

@@ -75,7 +75,7 @@ class Order(NamedTuple):
     reply_to: int = 0
     by: int = 0
     """The mover. 0: the order only takes late replies to where their thread is."""
-    count: int = 0
+    done: int = 0
     """Messages moved so far."""
     last_id: int = 0
     """The last of them."""
@@ -244,7 +244,7 @@ class Moves(TablePart):
             self.rows.add_unread(account, UnreadCopy(target, copy, order.thread, is_mention))
             self._journal.note(RecordChanged(target, account))
         order = order._replace(
-            thread=moved.target_thread, count=order.count + 1, last_id=id, first_copy=order.first_copy or copy
+            thread=moved.target_thread, done=order.done + 1, last_id=id, first_copy=order.first_copy or copy
         )
         self._put(order)
         state.tell(moved._replace(unread_by=unread))
@@ -252,7 +252,7 @@ class Moves(TablePart):
         state.tell(MessageDeleted(key, id, copy))
         if order.by:
             by = order.by if order.by in state.accounts.by_id else 0
-            first, count = order.first_copy, order.count
+            first, count = order.first_copy, order.done
             state.lines.add(
                 state, key, moved.entry, LineKind.MOVED, by, target=target, message=first, count=count, at=order.id
             )
@@ -319,7 +319,7 @@ def _holds(state: ChatState, order: Order) -> bool:
         return False
     if order.thread and ((room := state.room(order.target)) is None or order.thread < room.floor):
         return False
-    if order.count or not order.by:
+    if order.done or not order.by:
         return True
     mover = state.accounts.by_id.get(order.by)
     may_read = state.may_read(order.by, order.key) and state.may_read(order.by, order.target)

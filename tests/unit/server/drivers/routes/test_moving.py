@@ -227,7 +227,7 @@ def test_a_copy_is_void_if_its_original_has_changed_meanwhile(team: Movers) -> N
 
     def overtaken(job: Moving, order: Any) -> list[bytes]:
         records = copies(job, order)
-        if order.count and changes:
+        if order.done and changes:
             team.entries(changes.pop())
         return records
 
@@ -324,3 +324,13 @@ def test_salvage_rebuilds_the_lost_index_of_redirects(team: Movers) -> None:
     lost = LostKeys(bytes([Space.ORIGINALS_OF_COPY]), bytes([Space.ORIGINALS_OF_COPY, 0xFF]))
     assert salvage_rows(state, [lost], None, [], has_gaps=False, spill=lambda: None) == []
     assert state.state_hash() == whole
+
+
+def test_a_move_and_its_old_link_take_a_rooms_title_and_outlast_its_archiving(team: Movers) -> None:
+    root = team.write(team.zoe, "root")
+    team.commit(*(ChangeSettings.of({"Title": title}).command(key) for key, title in ((b"a", "Old"), (b"b", "New"))))
+    copy = team.moved(team.zoe, root, "Old", Room="New")
+    team.commit(ChangeSettings.of({"Archived": True}).command(b"a"))
+    assert team.where(team.bob, root, "Old").json()["ID"] == copy
+    team.reply(team.bob, root, "late", "Old")
+    assert texts(team.replies(copy)) == ["late"]
