@@ -37,6 +37,7 @@ export class PlainCalls {
    * again.
    */
   addPeople(options: {
+    /** Its name, or one of its `Aliases`. */
     room: string;
     /** Names of accounts. */
     users?: readonly string[];

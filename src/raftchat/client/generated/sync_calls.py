@@ -79,6 +79,7 @@ class SyncPlainCalls:
         500 are added in steps of that many, so repeat a request that got no answer. Those who had left the room
         are added again.
 
+        - `room`: Its name, or one of its `Aliases`.
         - `users`: Names of accounts.
         - `everybody`: `true`, in place of `Users`: all enabled members and administrators. No bot or external
         person.
