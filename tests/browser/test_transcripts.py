@@ -67,8 +67,15 @@ def test_member_downloads_a_period_and_a_thread(node, new_context):
     photograph(page, "transcript-dialog")
     dialog.get_by_label("From").fill("2999-01-01T00:00")
     button.click()
+    expect(dialog).to_contain_text("The period ends before it begins.")
+    dialog.get_by_label("Until").fill("")
+    button.click()
     expect(dialog).to_contain_text("There are no messages in this period.")
+    wide = page.viewport_size
+    page.set_viewport_size(PHONE["viewport"])
     looks_right(page)
+    photograph(page, "transcript-dialog-phone")
+    page.set_viewport_size(wide)
     dialog.get_by_label("From").fill("")
     assert downloaded(button) == ["question", "answer", "aside"]
     (question := page.locator("#log .message", has_text="question")).hover()

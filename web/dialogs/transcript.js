@@ -59,7 +59,7 @@ export function mountTranscripts(app) {
       shownRoom = room;
       dialog.show();
       app.find("transcript-from").value = fieldValue(inDays(-DAYS_OFFERED, 0));
-      app.find("transcript-to").value = "";
+      app.find("transcript-to").value = `${fieldValue(new Date()).slice(0, 10)}T23:59`;
     },
     /** @param {string} room @param {number} thread */
     ofThread(room, thread) {

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from raftchat.chat.bots.layout import layout_of
 from raftchat.chat.conversation.polls import Poll, option_emoji, poll_in
@@ -19,15 +20,26 @@ _SHORT_CHARACTERS = 2000
 """A longer text is rendered in a thread, because one full of marks would stall a worker."""
 
 
+class Signature(NamedTuple):
+    """Who wrote a message, and when."""
+
+    user: str
+    time_ms: int
+
+
 class Messages:
     def __init__(self, history: History, names: Names, words: Catalog, files: Files, top: str) -> None:
         """`top`: the way from a room's page to the top folder."""
         self._history, self._state, self._names, self._words = history, history.state, names, words
         self._files, self._top = files, top
 
-    async def html(self, key: bytes, post: Post, day: str) -> str:
-        """Render a message, and copy its files. `day`: that of the heading above it."""
+    async def html(self, key: bytes, post: Post, day: str, answered: Signature | None = None) -> str:
+        """Render a message, and copy its files. `day`: of the heading above it. `answered`: the reply that it quotes."""
         parts = [self._header(post, day)]
+        if answered:
+            name, time = isolated_html(answered.user), self._names.time_html(answered.time_ms, on_day=day)
+            quoted = sentence_html(self._words.t("In reply to {name}, {time}"), name=name, time=time)
+            parts.append(f'<div class="quiet">{quoted}</div>')
         poll, reactions = poll_in(post), {each["Emoji"]: each["Users"] for each in post.get("Reactions", ())}
         if poll:
             parts.append(self._poll(poll, reactions))
@@ -135,7 +147,7 @@ class Messages:
 
 
 def _users(names: list[str]) -> str:
-    return ", ".join(map(isolated_html, names))
+    return f'<span dir="ltr">{", ".join(map(isolated_html, names))}</span>'
 
 
 def _chips(chips: list[str]) -> str:

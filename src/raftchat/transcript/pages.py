@@ -10,6 +10,7 @@ from raftchat.languages.catalog import sentences
 from raftchat.transcript.files import Files
 from raftchat.transcript.markdown import as_html
 from raftchat.transcript.names import Audience, Names, isolated_html, sentence_html
+from raftchat.transcript.period import ALWAYS
 from raftchat.transcript.selection import Choice
 from raftchat.transcript.style import STYLE
 
@@ -82,15 +83,15 @@ class Pages:
         links = "".join(f'<a href="{url}">{as_html(label)}</a>' for url, label in each if url)
         return f'<div class="links">{links}</div>' if links else ""
 
-    def about(self, scope: Scope, messages: int, files: Files, now_ms: int) -> str:
-        """Say what the transcript holds, and what it lacks."""
+    def about(self, scope: Scope, messages: int, files: Files, now_ms: int, *, is_single: bool) -> str:
+        """Say what the transcript holds, and what it lacks. `is_single`: it stands below its only room's heading."""
         words, names, choice = self._words, self._names, self._choice
         facts = {
             words.t("Team"): self._state.team.name and isolated_html(self._state.team.name),
             words.t("People"): ", ".join(isolated_html(names.person(person.id)) for person in choice.people),
-            words.t("Rooms"): self._rooms(scope),
+            words.t("Rooms"): "" if is_single and scope.are_named and len(choice.keys) == 1 else self._rooms(scope),
             words.t("Period"): self._period(),
-            words.t("Time zone"): isolated_html(str(self._zone)),
+            words.t("Time zone"): "" if is_single else isolated_html(str(self._zone)),
             words.t("Messages"): str(messages),
             words.t("Exported"): names.time_html(now_ms),
         }
@@ -112,6 +113,7 @@ class Pages:
         return sentences(
             words.t("These pages have the direct messages of the people named above, with all sides."),
             words.t("From other rooms, they have each message that these people wrote, with its whole thread."),
+            "" if self._choice.period == ALWAYS else words.t("Of all that, only the period's messages are shown."),
             words.t("Other messages are left out, even if these people read them, reacted or were mentioned."),
         )
 

@@ -21,6 +21,9 @@ h2.day::after{content:"";flex:1;border-top:1px solid var(--rule)}
 .about p{margin:.5rem 0 0}
 .rooms{list-style:none;margin:0;padding:0}
 .rooms>li{padding:.4rem 0;border-bottom:1px solid var(--rule)}
+.rooms small{display:block}
+.note{padding:.5rem 1rem;border:1px solid var(--rule);border-radius:8px}
+.note h2{margin:.2rem 0;font-size:.9rem;color:var(--quiet)}
 .pages{display:flex;flex-wrap:wrap;gap:0 1rem;font-size:.85rem}
 article{margin:.7rem 0}
 article>header{display:flex;flex-wrap:wrap;gap:0 .5rem;align-items:baseline;break-after:avoid}

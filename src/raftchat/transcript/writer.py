@@ -18,7 +18,7 @@ from raftchat.common.archives import Host, Target
 from raftchat.transcript.files import Files
 from raftchat.transcript.lines import line_html
 from raftchat.transcript.markdown import as_html
-from raftchat.transcript.messages import Messages
+from raftchat.transcript.messages import Messages, Signature
 from raftchat.transcript.names import Audience, Names
 from raftchat.transcript.pages import INDEX, Page, Pages, Scope, Written
 from raftchat.transcript.selection import BATCH, Choice, Chosen, History, Selection
@@ -73,7 +73,7 @@ class Transcript:
             pages = _RoomPages(self, target, room, 0 if is_single else number)
             written.append(await pages.write(messages, on_progress))
         count = sum(room.messages for room in written)
-        about = self.pages.about(self._scope, count, files, now_ms)
+        about = self.pages.about(self._scope, count, files, now_ms, is_single=is_single)
         await target.add(INDEX, pages.as_index(about) if pages and is_single else self.pages.index(about, written))
         await target.close()
         return Outcome(len(written), count, len(files.copies), list(files.missing.values()))
@@ -92,13 +92,14 @@ class _RoomPages:
     async def write(self, messages: Messages, on_progress: Callable[[int], None]) -> Written:
         room, history, count = self._room, self._transcript.history, 0
         await self._add_note(messages)
-        thread = 0  # The one whose messages were added last.
+        thread, replies = 0, dict[int, Signature]()  # The thread whose messages were added last.
         for batch in batched(zip(room.ids, room.roots, strict=True), BATCH, strict=False):
             posts = {post["ID"]: post for post in history.posts(room.key, [id for id, _ in batch])}
             for id, root in batch:
                 if (post := posts.get(id)) is not None:
                     time_ms = history.written_ms(post)
                     if root != thread:
+                        replies.clear()
                         await self._add_lines(time_ms)
                         await self._begin_item(time_ms)
                         self._add_missing_root(root, id)
@@ -108,7 +109,9 @@ class _RoomPages:
                     if root != id and not self._in_replies:
                         self._parts.append('<div class="replies">')
                         self._in_replies = True
-                    self._add(await messages.html(room.key, post, self._day))
+                    self._add(await messages.html(room.key, post, self._day, replies.get(post.get("ReplyTo", 0))))
+                    if root != id:
+                        replies[id] = Signature(post["User"], time_ms)
                     thread, count = root, count + 1
                 await self._transcript.host.pause()
             on_progress(len(batch))
@@ -126,7 +129,7 @@ class _RoomPages:
         notes, key = self._transcript.history.state.notes, self._room.key
         if self._room.is_whole and (note := notes.get(key)) and note.changed_ms in self._transcript.choice.period.times:
             heading = f"{as_html(self._words.t('Room note'))} <small>{self._names.time_html(note.changed_ms)}</small>"
-            self._parts.append(f"<h2>{heading}</h2>{await messages.text_html(notes.text(key))}")
+            self._parts.append(f'<div class="note"><h2>{heading}</h2>{await messages.text_html(notes.text(key))}</div>')
 
     async def _add_lines(self, until_ms: int | None) -> None:
         transcript = self._transcript

@@ -8,6 +8,7 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.purges import begin_purge
+from raftchat.chat.accounts.renames import rename
 from raftchat.chat.commands import delete_message, edit_message
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.conversation.polls import OPTION_EMOJI, new_poll
@@ -68,6 +69,17 @@ def test_person_inherits_nothing_from_a_deleted_namesake(talk):
     assert talk.texts() == ["of the second"]
     talk.export("--room", "a", name="room")
     assert [each.text for each in talk.page(name="room").find_class("tag")] == ["not today's account of this name"]
+
+
+def test_person_is_found_by_both_names_while_their_account_is_renamed(talk):
+    reply = talk.say("bob", "answer", to=(root := talk.say("cyd", "question")))
+    talk.say("ada", "objection", to=root, ReplyTo=reply)
+    talk.do(rename(talk.ids["bob"], "robert", ADMIN))
+    for name in ("bob", "robert"):
+        talk.export("--person", name, name=name)
+        assert talk.texts(name) == ["question", "answer", "objection"]
+        text = talk.page("rooms/1-1.html", name).text_content()
+        assert ("bob" in text, "In reply to robert, 22:13" in text) == (False, True)
 
 
 def test_thread_outlasts_its_expired_first_message_and_a_purge_is_honoured(talk):
