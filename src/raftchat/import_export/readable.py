@@ -103,7 +103,7 @@ def _account(state: ChatState, typed: str) -> Account:
 
 def _room(state: ChatState, typed: str, readable: set[bytes], seen_by: str | None) -> bytes:
     spellings = [name.encode(errors="replace") for name in (typed, typed.removeprefix("#"))]
-    key = next((key for key in spellings if state.is_listed(key)), None)
+    key = next(filter(state.is_listed, spellings), None) or state.aliases.room_behind(state, spellings[0])
     if key in readable:
         return key
     if key in state.trash.rooms:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from raftchat.chat.bots.layout import layout_of
 from raftchat.chat.conversation.polls import Poll, option_emoji, poll_in
 from raftchat.chat.files.attachments import Attachment
+from raftchat.common.archives import Host
 from raftchat.common.units import format_size
 from raftchat.languages.catalog import Catalog
 from raftchat.transcript.files import Files
@@ -28,13 +29,13 @@ class Signature(NamedTuple):
 
 
 class Messages:
-    def __init__(self, history: History, names: Names, words: Catalog, files: Files, top: str) -> None:
+    def __init__(self, history: History, names: Names, words: Catalog, host: Host, files: Files, top: str) -> None:
         """`top`: the way from a room's page to the top folder."""
         self._history, self._state, self._names, self._words = history, history.state, names, words
-        self._files, self._top = files, top
+        self._host, self._files, self._top = host, files, top
 
     async def html(self, key: bytes, post: Post, day: str, answered: Signature | None = None) -> str:
-        """Render a message, and copy its files. `day`: of the heading above it. `answered`: the reply that it quotes."""
+        """Render a message, and copy its files. `day`: of the heading above it. `answered`: the reply it quotes."""
         parts = [self._header(post, day)]
         if answered:
             name, time = isolated_html(answered.user), self._names.time_html(answered.time_ms, on_day=day)
@@ -48,6 +49,7 @@ class Messages:
         for block in layout_of(post["Layout"]) if "Layout" in post and "Fallback" not in post else ():
             parts.append(await self.text_html(block.text) if block.text else "")
             parts.append(_chips([isolated_html(control.label) for control in block.controls if control.label]))
+            await self._host.pause()
         if (preview := post.get("LinkPreview")) and preview["URL"].startswith(("http://", "https://")):
             link = link_html(preview["URL"], as_html(preview["Title"]))
             more = as_html(preview.get("Description", ""))

@@ -67,7 +67,7 @@ class Transcript:
     ) -> Outcome:
         """`on_progress` gets the number of messages that were done since its last call."""
         files, is_single = Files(self.host, target, files_max_bytes), len(self.rooms) == 1 and not self.choice.people
-        messages = Messages(self.history, self.names, self.audience.words, files, "" if is_single else "../")
+        messages = Messages(self.history, self.names, self.audience.words, self.host, files, "" if is_single else "../")
         written, pages = list[Written](), None
         for number, room in enumerate(self.rooms, 1):
             pages = _RoomPages(self, target, room, 0 if is_single else number)

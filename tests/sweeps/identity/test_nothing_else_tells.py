@@ -5,9 +5,11 @@ as a member, which shows that it would find the marked words.
 """
 
 import contextlib
+import io
 import itertools
 import json
 import re
+import zipfile
 from hashlib import sha256
 from urllib.parse import quote, urlencode
 
@@ -111,6 +113,9 @@ def bustle(company, round):
 def met(company, answer, asked=""):
     """The marked words in an answer, without those that the request had."""
     text = json.dumps(answer) if isinstance(answer, list) else f"{answer.headers} {answer.text}"
+    if not isinstance(answer, list) and zipfile.is_zipfile(content := io.BytesIO(answer.content)):
+        archive = zipfile.ZipFile(content)
+        text += str([(name, archive.read(name)) for name in archive.namelist()])
     accounts = [company.state.accounts.named(name) for name in PEOPLE[:3]]
     hidden = [ids.user_id(account.id) for account in accounts] + [sha256(PNG + b"1").hexdigest()]
     hidden += [ids.channel_id(company.state, room.encode()) for room in ROOMS]

@@ -13,6 +13,7 @@ from raftchat.chat.commands import delete_message, edit_message
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.conversation.polls import OPTION_EMOJI, new_poll
 from raftchat.chat.rooms.notes import SetNote
+from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.config import Config
 from raftchat.datadir.file_store import FileStore
 from raftchat.transcript import writer
@@ -129,6 +130,14 @@ def test_page_shows_edits_polls_reactions_lines_and_the_note(talk):
     for shown in ("Ada <King> ada", "edited 22:13", "last text", "🎉 bob", "Pizza0Soup1ada", "Release 7", "the status"):
         assert shown in text
     assert "first text" not in text
+
+
+def test_room_is_found_by_a_former_title_and_shown_with_its_present_one(talk):
+    talk.say("ada", "hello")
+    for title in ("Sales EMEA", "Customers"):
+        talk.do(ChangeSettings(title=title).command(b"a"))
+    talk.export("--room", "#sales-emea")
+    assert (talk.page().findtext(".//title"), talk.texts()) == ("Customers", ["hello"])
 
 
 def test_huge_room_is_several_linked_pages(talk, monkeypatch):
