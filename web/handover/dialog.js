@@ -114,7 +114,7 @@ class Handover {
 
   /** @param {string} sign @param {string} name @param {string} things @param {string | undefined} heir */
   #row(sign, name, things, heir) {
-    const fate = heir ? t("Goes to {user}", { user: shownName(heir) }) : t("Nobody can take this over");
+    const fate = heir ? t("Goes to {user}", { user: shownName(heir) }) : t("Nobody can take it");
     return html`<li>${icon(sign)}
       <div><bdi>${name}</bdi><small>${things}</small></div>
       ${this.#previewed && html`<span class=${heir ? "heir" : "heir bad"}>${fate}</span>`}
@@ -125,7 +125,7 @@ class Handover {
   #holdingsView({ Rooms, Groups }) {
     const room = (/** @type {Held} */ held) =>
       this.#row(held.Private ? "lock" : "hash", roomLabel(this.#app.store, held.RoomName), thingsText(held), held.To);
-    const hint = this.#disables && t("Without one, their webhooks and reminders stop. You can also name one later.");
+    const hint = this.#disables && !this.#previewed && t("Without one, their webhooks and reminders stop. You can also name one later.");
     const isSplit = this.#previewed && Rooms.some(({ To }) => To !== this.#previewed);
     return html`
       ${this.#form.labelled({ ...SUCCESSOR, hint }, (/** @type {any} */ field) => this.#field.view({ ...field, optional: this.#disables }))}
@@ -151,7 +151,7 @@ class Handover {
         ${!holdings && html`<p class="help">${t("What they look after could not be listed. You can hand it over later.")}</p>`}
         ${!disables && !hasAny && html`<p class="help">${t("There is nothing to hand over.")}</p>`}
         ${this.#stopped}
-        ${disables && html`<div class="form-field">${checkbox("purge", t("Also delete their messages"))}
+        ${disables && !this.#field.text.trim() && html`<div class="form-field">${checkbox("purge", t("Also delete their messages"))}
           <small>${t("Use this for spam. It deletes their messages in all rooms, including those that their webhooks posted. This cannot be undone.")}</small></div>`}
         ${form.status()}
         <div class="buttons trailing">
