@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { messageRights } from "../state/rights.js";
+import { ownsRoom } from "../state/room-settings.js";
 import { t, tc, tn } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { loader, onDemand } from "../ui/on-demand.js";
@@ -26,10 +27,10 @@ export function mountConfirm(app) {
   };
   const loadOnce = loader(load);
   const useDialog = onDemand(app, async () => new (await import("./dialog.js")).MissingDialog(app, await load()));
-  /** Whoever may delete a message that asks for answers sees who is missing. @param {Message} message @param {string} room */
+  /** The room's owners, and whoever may delete a message that asks for answers, see who is missing. @param {Message} message @param {string} room */
   const isAsker = (message, room) => {
     const { account, auth, name, rooms } = store;
-    return (message.Confirm || message.Poll) && messageRights({ account, auth, name, rooms, room, guestAdmin: "" }, message).delete;
+    return (message.Confirm || message.Poll) && (ownsRoom(store, room) || messageRights({ account, auth, name, rooms, room, guestAdmin: "" }, message).delete);
   };
   /** @param {string} room @param {Message} message @param {boolean} on */
   const confirm = async (room, { ID }, on) =>

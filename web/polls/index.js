@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { messageRights } from "../state/rights.js";
+import { ownsRoom } from "../state/room-settings.js";
 import { postRefusal } from "../state/room-settings.js";
 import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
@@ -27,9 +28,10 @@ export function mountPolls(app) {
   slots.messageActions.add((room, { ID: id, Poll, ...message }) => {
     const closed = !Poll?.Closed;
     const run = () => chat.closePoll({ room, id, closed }).catch((problem) => app.notice(errorText(problem)));
-    // Whoever may delete a poll may close it.
+    // The room's owners, and whoever may delete a poll, may close it.
     const { account, auth, name, rooms } = store;
-    const may = Poll && account && !rooms.get(room)?.archived && messageRights({ account, auth, name, rooms, room, guestAdmin: "" }, { ID: id, ...message }).delete;
+    const may = Poll && account && !rooms.get(room)?.archived
+      && (ownsRoom(store, room) || messageRights({ account, auth, name, rooms, room, guestAdmin: "" }, { ID: id, ...message }).delete);
     return [may && { label: closed ? t("Close poll") : t("Reopen poll"), icon: "poll", run }];
   }, 5);
   slots.shownReactions.add(({ Poll }, emoji) => Poll?.Options.some(({ Emoji }) => Emoji === emoji));

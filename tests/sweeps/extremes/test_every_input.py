@@ -44,6 +44,7 @@ SAMPLES |= {name: {"ID": "participant"} for name in ("InCall", "LeaveCall", "Cal
 BODIES = {
     "put /team/calls": {"BuiltIn": True},
     "post /users/{user}/rename": {"Name": "noor"},
+    "post /users/{user}/handover": {"To": "ada"},
     "put /users/{user}/role": {"Role": "external"},
     "post /invites": {"Role": "external", "Rooms": ["hall"], "Until": TOMORROW},
     "put /me/writing": {"Marks": "slack"},

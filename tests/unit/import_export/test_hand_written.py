@@ -1,5 +1,7 @@
 """Files that a converter wrote, or an earlier release, import as they did, and at the same cost."""
 
+import pytest
+
 from tests.support.storage.exports import Outcome, lines
 from tests.unit.import_export.outcomes import reported, state_of
 
@@ -18,6 +20,14 @@ def test_private_room_that_names_no_owner_gets_one_and_the_report_says_who(tmp_p
     out = imported_lines(tmp_path, {"Account": "ann"}, {"Account": "bob"}, room)
     assert [one["User"] for one in out.rooms["board"]["Members"] if one.get("Owner")] == ["ann"]
     assert reported(out, "names no owner") == ["ann in board"]
+
+
+@pytest.mark.parametrize("was_on", [True, False])
+def test_creator_in_a_0_6_0_export_becomes_an_owner_only_if_they_could_change_the_room(tmp_path, was_on):
+    head = {"Export": 1, "MemberRights": {"Rooms": was_on, "Invites": False, "Emoji": True}}
+    rooms = {"Room": "a", "Creator": "ann"}, {"Room": "news", "Creator": "ann", "Announcements": True}
+    out = Outcome(tmp_path, ("jsonl", lines(tmp_path / "a.jsonl", head, {"Account": "ann"}, *rooms)))
+    assert [out.rooms[name].get("Owners", []) for name in ("a", "news")] == [["ann"] * was_on, []]
 
 
 def test_reply_to_an_unknown_id_is_reported_and_not_shown_as_a_deleted_thread(tmp_path):

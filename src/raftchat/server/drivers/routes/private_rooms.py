@@ -283,6 +283,8 @@ async def _set_role_in_public(services: Services, request: Request, key: bytes, 
     by = (await room_manager(services, caller_of(request.scope), key)).by
     if (account := state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
         raise Problem("account_not_found")
+    if role is RoomRole.MEMBER and not state.may_read(account.id, key):
+        raise Problem("not_a_member", "This external person is not in the room. Use PUT /rooms/{room}/people/{user}.")
     await commit_account_change(services, session, SetOwner(account.id, role is RoomRole.OWNER, *by).command(key))
     if role is RoomRole.OWNER and session is not None and not account.disabled:
         await add_colleague(services, session, key, account)

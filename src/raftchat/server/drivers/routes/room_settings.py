@@ -165,7 +165,7 @@ async def _add_person(services: Services, request: Request) -> Response:
     require_unarchived(services, key)
     if account.is_external:
         if session is not None and not (session.account.is_admin or services.visibility.owns(session, key)):
-            raise Problem("owner_only", "Only its owners and administrators add an external person to a public room.")
+            raise Problem("admin_only", "Only its owners and administrators add an external person to a public room.")
         by = (await room_manager(services, caller_of(request.scope), key)).by
         await commit_account_change(services, session, AddToRoom(account.id, *by).command(key))
     else:

@@ -74,7 +74,12 @@ ACTS = [
         "create invite",
         {"Rooms": ["hall"], "Uses": 3, "ExpiresAt": ANY, "Role": "member"},
     ),
-    ("PUT /team/groups/ops", {"Users": ["bob"]}, "set group", {"Users": ["bob"], "Added": ["bob"], "Removed": []}),
+    (
+        "PUT /team/groups/ops",
+        {"Users": ["bob"]},
+        "set group",
+        {"Users": ["bob"], "Added": ["bob"], "Removed": [], "Owners": ["ada"]},
+    ),
     ("PUT /team/groups/ops", {"Users": ["eve"]}, "set group", {"Users": ["eve"], "Added": ["eve"], "Removed": ["bob"]}),
     ("DELETE /team/groups/ops", None, "remove group", None),
     ("PUT /team/profile", {"Name": "Acme", "Closed": True}, "name and close team", {"Name": "Acme", "Closed": True}),

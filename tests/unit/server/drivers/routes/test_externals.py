@@ -159,7 +159,7 @@ def test_the_role_holds_at_once_for_pushes(away):
 
 
 @pytest.mark.slow
-def test_only_administrators_give_a_public_room_and_everybody_in_it_is_told(company):
+def test_plain_member_cannot_add_an_external_person_and_the_room_is_told_of_one(company):
     ada, bob = company.ada, company.bob
     eve = company.account("eve", ada, **EXTERNAL)
     say(company, "hall")

@@ -49,6 +49,7 @@ def test_a_group_mentions_those_of_its_people_who_may_read(team):
     assert put_group(team, "Design Team", "YAN", "bob", "yan").json() == {
         "Name": "Design Team",
         "Users": ["bob", "yan"],
+        "Owners": ["bob"],
     }
     assert mentions(team, "@bob and @design team, look") == ["bob", "yan"]
     assert mentions(team, "@Design Team", NAME) == ["yan"]
@@ -57,7 +58,9 @@ def test_a_group_mentions_those_of_its_people_who_may_read(team):
     team.commit(accounts.disable(team.account("yan"), ADMIN))
     assert mentions(team, "@design team") == ["zoe"]
     team.commit(accounts.delete(team.account("yan"), ADMIN))
-    assert team.ask("GET", "/team/groups", team.zoe).json() == [{"Name": "Design Team", "Users": ["zoe"]}]
+    assert team.ask("GET", "/team/groups", team.zoe).json() == [
+        {"Name": "Design Team", "Users": ["zoe"], "Owners": ["bob"]}
+    ]
     assert team.ask("DELETE", "/team/groups/design team", team.bob).status_code == 204
     assert mentions(team, "@design team") == []
 

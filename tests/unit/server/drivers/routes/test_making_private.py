@@ -27,7 +27,7 @@ def test_people_of_the_room_stay_with_what_they_had_there(new_company):
     cy, dan, said = with_hall(company)
     company.must("PUT", f"/me/saved/hall/{said}", cy)
     assert company.must("PUT", "/rooms/hall", company.ada, {"Private": True})["Kept"] == 2
-    assert members(company) == {"ada": "owner", "bob": "member", "cy": "member"}
+    assert members(company) == {"ada": "owner", "bob": "owner", "cy": "member"}
     assert [(room["Name"], room["Starred"]) for room in company.must("GET", "/me/rooms", cy)] == [("hall", True)]
     assert len(company.must("GET", "/me/saved", cy)) == 1
     assert company.must("GET", "/rooms/hall", dan) == []

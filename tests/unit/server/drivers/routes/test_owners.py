@@ -115,13 +115,14 @@ def test_owner_adds_and_removes_an_external_person_only_in_their_own_room(club):
     club.administer("PUT", "/users/cat/role", {"Role": "external"})
     assert [outcome(club.ask("PUT", f"/rooms/{room}/people/cat", club.bob)) for room in ("chess", "go")] == [
         OK,
-        "owner_only",
+        "admin_only",
     ]
     club.commit(AddToRoom(club.account("cat"), club.account("bob"), "").command(b"go"))  # from a node that lags
     assert club.ask("GET", "/rooms", club.cat).json() == ["chess"]
     assert outcome(club.ask("GET", "/rooms/go/members", club.cat)) == "room_not_found"
     assert outcome(club.ask("DELETE", "/rooms/chess/people/cat", club.bob)) == OK
     assert club.ask("GET", "/rooms", club.cat).json() == []
+    assert set_role(club, club.bob, "cat", "member") == "not_a_member"
 
 
 def test_owner_invites_an_external_person_to_their_own_room_if_members_may_invite(club):
