@@ -10,50 +10,62 @@ from raftchat.transcript.names import Audience, Names, isolated_html, sentence_h
 
 def line_html(state: ChatState, audience: Audience, names: Names, key: bytes, line: Line) -> str:
     words = audience.words
-    by = names.person(line.by) if line.by else words.t("An administrator")
-    is_named = line.target and audience.sees_room(line.target)
+    by = names.person(line.by) if line.by else words.t("An administrator") if line.as_admin else words.t("Somebody")
+    target = line.target if line.target and audience.sees_room(line.target) else b""
     sentence = sentence_html(
-        _sentence(words, line),
-        name=isolated_html(words.t("{name} (as administrator)", name=by) if line.as_admin and line.by else by),
+        _sentence(words, line, has_target=bool(target)),
+        name=isolated_html(by),
         names=isolated_html(names.people(state.lines.people(key, line))),
-        room=isolated_html(names.room(line.target) if is_named else words.t("another room")),
+        room=isolated_html(names.room(target)) if target else "",
     )
     return f'<p class="line">{names.time_html(line.time_ms, on_day=names.day(line.time_ms))} {sentence}</p>\n'
 
 
-def _sentence(words: Catalog, line: Line) -> str:
-    """Return the sentence with its placeholders `name`, `names` and `room`."""
+def _sentence(words: Catalog, line: Line, *, has_target: bool) -> str:
+    """Return the sentence with its placeholders `name`, `names` and `room`. Its twin is in web/lines/words.js."""
     match line.kind:
         case LineKind.ENTERED:
-            return words.t("{name} entered the room.")
+            return words.t("{name} entered this room as an administrator.")
+        case LineKind.ADDED if line.as_admin and line.by:
+            return words.t("{name} added {names}, as an administrator.")
         case LineKind.ADDED:
             return words.t("{name} added {names}.")
         case LineKind.LEFT:
-            return words.t("{name} left the room.")
+            return words.t("{name} left.")
         case LineKind.REMOVED:
             return words.t("{name} removed {names}.")
         case LineKind.INVITED:
-            return words.t("{names} came by an invite of {name}.")
+            return words.t("{name} brought in {names} with an invite.")
         case LineKind.MADE_PRIVATE:
-            return words.t("{name} made the room private.")
+            return words.t("{name} made this room private.")
         case LineKind.MADE_PUBLIC:
-            return words.t("{name} made the room public.")
+            return words.t("{name} made this room public.")
         case LineKind.RESTORED:
-            return words.t("{name} restored the room.")
-        case LineKind.MOVED:
+            return words.t("{name} restored this room from the trash.")
+        case LineKind.MOVED if has_target:
             return words.tn(
                 "{name} moved {count} message to {room}.", "{name} moved {count} messages to {room}.", line.count
             )
+        case LineKind.MOVED:
+            return words.tn(
+                "{name} moved {count} message to another room.",
+                "{name} moved {count} messages to another room.",
+                line.count,
+            )
+        case LineKind.MERGED if has_target:
+            return words.t("This room was merged into {room}.")
         case LineKind.MERGED:
-            return words.t("{name} merged this room into {room}.")
+            return words.t("This room was merged into another one.")
         case LineKind.HOOK:
             return words.t("{name} added a webhook that sends messages from here to another server.")
         case LineKind.TOKEN:
             return words.t("{name} made a token that can read here as {names}.")
         case LineKind.PASSWORD:
             return words.t("{name} set the password of {names}.")
+        case LineKind.RESET if line.as_admin:
+            return words.t("{name} made a reset link for {names}, which was used.")
         case LineKind.RESET:
-            return words.t("The password of {names} was reset with a link from {name}.")
+            return words.t("The password of {names} was reset by mail.")
         case LineKind.BOT:
             return words.t("{name} changed the tokens or addresses of the bot {names}.")
         case LineKind.RESET_LINK | LineKind.MAIL_SERVER:  # Only accounts have these, unless an import says otherwise.

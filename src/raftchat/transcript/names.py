@@ -45,10 +45,10 @@ class Names:
         return "" if name == account.name else name
 
     def person(self, id: int) -> str:
+        if self._audience.people is not None and id not in self._audience.people:
+            return self._words.t("Somebody")
         if (account := self._state.accounts.by_id.get(id)) is None:
             return self._words.t("Deleted account")
-        if not self.sees(account):
-            return self._words.t("Somebody")
         return f"{shown} ({account.name})" if (shown := self.display_name(account)) else account.name
 
     def people(self, ids: Iterable[int]) -> str:

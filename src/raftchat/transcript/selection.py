@@ -116,7 +116,7 @@ class Selection:
             else:
                 ids, lines = self._ids_of_threads(key, [choice.thread] if choice.thread else threads.get(key, ())), []
             chosen = Chosen(key, is_whole, *(yield from self._ordered(key, ids)), lines)
-            if chosen.ids or lines:
+            if chosen.ids or (lines and key not in state.directs.people):
                 found.append(chosen)
         return found
 

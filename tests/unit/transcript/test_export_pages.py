@@ -129,6 +129,7 @@ def test_page_shows_edits_polls_reactions_lines_and_the_note(talk):
     text = talk.page().find(".//main").text_content()
     for shown in ("Ada <King> ada", "edited 22:13", "last text", "🎉 bob", "Pizza0Soup1ada", "Release 7", "the status"):
         assert shown in text
+    assert "added bob" in text
     assert "first text" not in text
 
 

@@ -84,3 +84,13 @@ def test_transcript_breaks_off_when_its_reader_loses_the_room(team, monkeypatch)
     monkeypatch.setattr(Messages, "html", remove_reader)
     with pytest.raises(httpx2.TransportError):
         team.ask("GET", PATH, team.yan)
+
+
+@pytest.mark.slow
+def test_line_of_a_move_names_its_target_only_to_those_who_may_read_that(team):
+    assert team.put(team.zoe, "board").status_code == 201
+    assert team.ask("POST", f"/rooms/{NAME}/messages/{team.message}/move", team.zoe, {"Room": "board"}).is_success
+    of_zoe, of_yan = (index_of(team.ask("GET", PATH, token).content) for token in (team.zoe, team.yan))
+    assert ("#board" in of_zoe, "board" in of_yan, TEXT in of_yan) == (True, False, False)
+    assert "moved 1 message to another room" in of_yan
+    assert texts_in(index_of(team.ask("GET", "/rooms/board/transcript", team.zoe).content)) == [TEXT]
