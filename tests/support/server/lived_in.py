@@ -229,6 +229,8 @@ class RandomTeam(Team):
 
     def _set_up(self, name, id, room):
         self.attempt(SetNote(f"note {self.last_index}", self.state.notes.last_change(room), by=id).command(room))
+        for title in ("Former", "Present") if self.state.level >= 7 and self.last_index % 2 else ():
+            self.attempt(ChangeSettings(title=f"{title} {room.decode()}").command(room))
         by_owner = room in self.state.access.rooms
         commands = [
             ChangeSettings(archived=True).command(room),

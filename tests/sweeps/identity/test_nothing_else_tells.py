@@ -139,7 +139,7 @@ def walk_routes(company, token, room, user, text="hi"):
     body |= {"Password": PASSWORD, "Offer": "x", "Context": room, "URL": "", "DoneID": id, "Marks": "slack"}
     body |= {"Question": text, "Options": ["yes", "no"], "Section": "own", "Sections": [], "Closed": True}
     body |= {"Missed": True, "Email": "eve@example.org", "UrgentFor": ""}
-    body |= {"Text": "t", "Base": ""}
+    body |= {"Text": "t", "Base": "", "Into": room}
     texts = {"q": "hello", "notes": "true", "at": "2001-01-01T00:00:00Z", "time": "2001-01-01T00:00:00Z", "ids": id}
     for route, _ in sorted(declared_routes(), key=lambda each: each[0].method != "GET"):
         path = re.sub(r"{(\w+)[^}]*}", lambda found: quote(str(values.get(found[1], "x"))), route.path)

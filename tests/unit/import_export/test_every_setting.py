@@ -99,6 +99,7 @@ SETTINGS = {
     "OpenDirect.accounts": both(Brought("rooms/direct/Members/yan")),
     "SetTopic.topic": both(Brought("rooms/harvest/Topic", "Pears · Ask")),
     "ChangeSettings.title ChangeOwnRoom.title": (LACKS, Brought("rooms/harvest/Title", "Harvest")),
+    "ImportAlias.title FreeAlias.title": (LACKS, Brought("rooms/harvest/Aliases", ["Harvest"])),
     "ChangeSettings.archived ChangeOwnRoom.archived": both(Brought("rooms/old/Archived")),
     "ChangeSettings.announcements": both(Brought("rooms/harvest/Announcements")),
     "SetOwner.is_owner ImportCreator.has_archived": both(Brought("rooms/harvest/Owners", ["zoe"])),
@@ -143,6 +144,7 @@ SETTINGS = {
     "SetLinkPreviews.key,on,allowed,allow,deny SetPolicy.on,contact,allowed": both(LACKS),
 }
 NO_SETTINGS = """
+    merging
     rooms feature_level orphans purges reset_links read_before done_marks bot_passes bot_places bot_endpoints tickets
     renewals health trash join_tokens domain domain_names clock vacuum alerts answers takeovers offsite_copies
     dismissals restart_turns time_corrections hooks mail_queue downloads bucket due_notices nudges

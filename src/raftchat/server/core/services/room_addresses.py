@@ -71,8 +71,13 @@ async def rooms_called(services: Services, session: Session | None, names: list[
 
 
 def may_be_new_title(services: Services, session: Session | None, name: bytes) -> bool:
-    """Whether a worker that lags should catch up, because another node may just have given a room this title."""
+    """Whether a worker that lags should catch up, because another node may just have given a room this title.
+
+    Where posts begin rooms, they are spared that wait until there is a title. The log refuses one that meets the first.
+    """
     state, key = services.replica.state, room_called(services, session, name)
+    if not state.aliases and services.auth != "required":
+        return False
     # The time of the answer must not tell an external person which rooms exist.
     is_known = services.visibility.sees(session, key) if is_external(session) else state.is_listed(key)
     return not is_known and services.is_ready and rules.TITLES_ARE_ADDRESSES.holds(state)
