@@ -131,17 +131,21 @@ class BuildModules(build_ext):
 
 
 class BuildPackage(build_py):
-    """`web/` is installed as `raftchat/web/`."""
+    """`web/` is installed as `raftchat/web/`, and the users' guide as `raftchat/web/guide/`."""
 
     def finalize_options(self) -> None:
         super().finalize_options()
         for folder, _, names in os.walk("web"):
             files = [name for name in names if not name.startswith(".")]
             self.data_files.append(("raftchat", folder, os.path.join(self.build_lib, "raftchat", folder), files))
+        guide = [path.name for path in Path("docs/users").glob("*.md")]
+        self.data_files.append(("raftchat", "docs/users", os.path.join(self.build_lib, "raftchat/web/guide"), guide))
 
     def run(self) -> None:
         if not os.path.exists("web/index.html"):
             raise FileError("web/ is missing: it holds the page, without which no node starts")
+        if not os.path.exists("docs/users/guide.md"):
+            raise FileError("docs/users/ is missing: it holds the guide that the page Help shows")
         super().run()
 
 

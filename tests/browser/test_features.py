@@ -25,6 +25,7 @@ SIGNS = {
     "cluster": "#cluster-page",
     "confirm": "#post-menu[data-offers~=confirm]",
     "factors": "#two-step-page",
+    "help": "#help-page",
     "inbox": "#to-inbox",
     "language": "#language-page",
     "later": "#to-later",

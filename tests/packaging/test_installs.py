@@ -107,7 +107,8 @@ def test_the_wheel_holds_the_program_and_its_web_client(packages: Packages) -> N
         entry = next(name for name in names if name.endswith("entry_points.txt"))
         assert "raft-chat = raftchat.cli:main" in archive.read(entry).decode()
     served = {f"raftchat/{path.relative_to(ROOT)}" for path in listed("web")}
-    assert "raftchat/web/index.html" in served
+    served |= {f"raftchat/web/guide/{path.name}" for path in listed("docs/users")}
+    assert {"raftchat/web/index.html", "raftchat/web/guide/guide.md"} <= served
     assert served <= names, served - names
     sources = {
         str(path.relative_to(ROOT / "src")) for path in listed("src/*.py", "src/*.po", "src/*.service", "src/*.timer")

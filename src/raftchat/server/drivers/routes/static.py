@@ -46,11 +46,14 @@ _TYPES = {
     ".html": "text/html",
     ".js": "text/javascript",
     ".json": "application/json",
+    ".md": "text/markdown",
     ".svg": "image/svg+xml",
     ".webmanifest": "application/manifest+json",
 }
 """Types for which `mimetypes` depends on the machine's tables. Browsers refuse modules of a wrong type."""
 
+_GUIDE = "guide/"
+"""The users' guide. An installed package has it there (`setup.py`), and a checkout in `docs/users`."""
 _EMOJI_NAMES = "emoji-names.json"
 """The codes that hooks convert, so that the composer converts the same."""
 _EMOJI_LABELS = r"emoji-labels/(\w+)\.json"
@@ -117,6 +120,8 @@ class WebClient:
         self._replica, config = services.replica, services.config
         # Read at start: an upgrade may replace the directory while this process runs.
         self._sources = dict(_read(str(directory)))
+        if os.path.isdir(guide := os.path.join(str(directory), os.pardir, "docs", "users")):
+            self._sources.update(_read(guide, _GUIDE))
         settings: dict[str, object] = {"Nodes": list(config.public_urls), "Auth": config.auth}
         if config.oidc_issuer:
             settings["SignOn"] = {"Label": config.oidc_label, "Only": config.oidc_only}
