@@ -32,6 +32,8 @@ export type App = {
   editTopic(room: string): void;
   invite(options?: { withDefaults?: boolean; addresses?: string }): void;
   jumpToDate(room?: string): void;
+  /** For administrators, also of a private room that they are not in. */
+  manageMembers(room: string): void;
   newDirect(): void;
   openDirect(users: string[]): void;
   setDrawer(open: boolean): void;

@@ -106,9 +106,11 @@ def arrive(walker: Walker, team: Team, user: str) -> None:
 
 
 def page_names(page: Page) -> list[str]:
-    """Return all pages but those that need a link with a code."""
+    """Return all pages but those that need a link with a code, and the guide, which is in English."""
     names = page.locator(":has(> .sheet-body)").evaluate_all("all => all.map(({ id }) => id.replace(/-page$/, ''))")
-    return [name for name in names if name not in ("setup", "invite", "reset", "connect", "sign-on", "confirm-mail")]
+    return [
+        name for name in names if name not in ("setup", "invite", "reset", "connect", "sign-on", "confirm-mail", "help")
+    ]
 
 
 def in_room(walker: Walker, room: str = ROOM) -> None:
@@ -346,6 +348,13 @@ def users(walker: Walker, team: Team) -> None:
     for item in ("Logins and tokens", "Create reset link", "Rename", "Reset password", "Disable", "Delete account"):
         walker.peek(f"#users tr:has-text('{MEMBER}') [aria-haspopup]", item)
     walker.peek(f"#users tr:has-text('{LEAVER}') [aria-haspopup]", "Hand over")
+    for item in ("Edit profile", "Add to a room"):
+        walker.peek(f"#users tr:has-text('{MEMBER}') [aria-haspopup]", item)
+    walker.click("#users-all", "#users-unselect")
+    walker.show("rooms")
+    for item in ("Edit title", "Add everybody", "Delete"):
+        walker.peek(f"#team-rooms tr:has-text('{ROOM}') [aria-haspopup]", item)
+    walker.click("#team-rooms-all", "#team-rooms-unselect")
     walker.show("cluster")
     walker.click("#invite-server", "#adding pre")
 

@@ -31,6 +31,7 @@ SETTINGS = {
     "links": "#links-allowed",
     "audit": "#audit li",
     "retention": "#retention-fields:enabled",
+    "rooms": "#team-rooms tr",
     "trash": "#trash-page h2",
     "cluster": "#members li",
 }

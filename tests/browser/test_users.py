@@ -176,14 +176,14 @@ def test_more_accounts_than_a_page_and_one_of_them_found(new_context: NewContext
             assert made.status_code == 201
     page = visit_as(new_context().pages[0], node, "root")
     open_page(page, "users")
-    expect(page.locator("#users tr")).to_have_count(100)
+    expect(page.locator("#users tr")).to_have_count(25)
     expect(page.locator("#to-add-user")).to_be_in_viewport()
     press(page.locator("#users-more"))
     expect(page.locator("#users tr")).to_have_count(106)
     expect(page.locator("#users-more")).to_be_hidden()
-    page.locator("#find-user input").fill("ER-104")
+    page.locator("#users-search input").fill("ER-104")
     expect(page.locator("#users th")).to_have_text(["user-104"])
-    page.locator("#find-user input").fill("nobody")
+    page.locator("#users-search input").fill("nobody")
     expect(page.locator("#users-none")).to_have_text("No user matches “nobody”.")
 
 
@@ -202,7 +202,9 @@ def test_nothing_in_the_name_of_an_account_or_a_program_runs(new_context: NewCon
     assert logged_in.status_code == 200
     page = visit_as(new_context().pages[0], node, "root")
     open_page(page, "users")
-    expect(page.locator("#users th")).to_have_count(len(names) + 1)
+    expect(page.locator("#users-count")).to_have_text(f"{len(names) + 1} accounts")
+    if len(names) >= 25:
+        page.click("#users-more")
     assert set(page.locator("#users th").all_text_contents()) == {*names, "root"}
     act(page, names[0], "Logins")
     expect(page.locator("#user-sessions-list .label")).to_have_text([ATTACKS[0]])

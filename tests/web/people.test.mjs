@@ -5,12 +5,12 @@ import { test } from "node:test";
 
 import { titleOf } from "../../web/frame/rooms.js";
 import { RaftChat } from "../../web/raftchat.js";
-import { findPeople, findUsers, roomMembers } from "../../web/state/lookups.js";
+import { allUsers, findPeople, roomMembers } from "../../web/state/lookups.js";
 import { deviceText } from "../../web/text/words.js";
 
 const client = (overrides) => Object.assign(new RaftChat({ nodes: ["http://a:1/"] }), overrides);
 
-test("users are found by a part of their name, also beyond the first page", async () => {
+test("all users are loaded, also beyond the first page", async () => {
   const names = [...Array.from({ length: 1500 }, (_, n) => `A${1000 + n}`), "José Peña"];
   const chat = client({
     async request(path, { after = "", contains = "", limit }) {
@@ -19,10 +19,7 @@ test("users are found by a part of their name, also beyond the first page", asyn
       return Response.json(rest.slice(0, limit), { headers: rest.length > limit ? { Link: "next" } : {} });
     },
   });
-  assert.deepEqual(await findUsers(chat, "Peña", 100), { users: [{ User: "José Peña" }], more: false });
-  assert.deepEqual(await findUsers(chat, "499", 1), { users: [{ User: "A1499" }], more: true });
-  assert.deepEqual(await findUsers(chat, "nobody", 100), { users: [], more: false });
-  assert.equal((await findUsers(chat, "", 1100)).users.length, 1100);
+  assert.deepEqual((await allUsers(chat)).map(({ User }) => User), names);
 });
 
 test("people are listed alphabetically, although nodes sort them by code points", async () => {
@@ -30,8 +27,6 @@ test("people are listed alphabetically, although nodes sort them by code points"
   const sorted = ["Ada", "carla", "Émile", "Tom", "user9", "user10"];
   const chat = client({ request: async (_, { limit }) => Response.json(names.slice(0, limit).map((User) => ({ User }))) });
   const namesOf = (people) => people.map(({ User }) => User);
-  assert.deepEqual(namesOf((await findUsers(chat, "", 100)).users), sorted);
-  assert.deepEqual(await findUsers(chat, "", 2), { users: [{ User: "Ada" }, { User: "carla" }], more: true });
   assert.deepEqual(namesOf(await findPeople(chat, "")), sorted);
   assert.deepEqual(namesOf(await roomMembers(chat, "ops")), sorted);
   assert.equal(titleOf({ name: "Ada", rooms: new Map([["dm", { direct: names.slice(0, 3) }]]) }, "dm"), "carla, Tom");

@@ -23,6 +23,7 @@ export function buildDialogs(app) {
     editTopic: mountTopic(app),
     invite: mountInvite(app),
     jumpToDate: mountJump(app),
+    manageMembers: (/** @type {string} */ room) => members.show(room, true),
     newDirect: () => direct.show(),
     openDirect: (/** @type {string[]} */ users) =>
       holdSending(app, openDirect(app, users)).catch((problem) => app.notice(errorText(problem))),

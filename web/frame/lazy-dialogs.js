@@ -13,6 +13,7 @@ export function mountLazyDialogs(app) {
   app.editTopic = (room) => use((dialogs) => dialogs.editTopic(room));
   app.invite = (options) => use((dialogs) => dialogs.invite(options));
   app.jumpToDate = (room) => use((dialogs) => dialogs.jumpToDate(room));
+  app.manageMembers = (room) => use((dialogs) => dialogs.manageMembers(room));
   app.newDirect = () => use((dialogs) => dialogs.newDirect());
   app.openDirect = (users) => use((dialogs) => dialogs.openDirect(users));
   app.showJoined = () => use((dialogs) => dialogs.showJoined());

@@ -1,6 +1,6 @@
-// All accounts, for administrators: find and add people, and change their roles, passwords and logins.
+// The table of all accounts, for administrators: add people, and change their profiles, rooms, roles, passwords and logins.
 
-import { isolated, t, tc } from "../text/i18n.js";
+import { isolated, listText, t, tc, tn } from "../text/i18n.js";
 import { untilText } from "../ui/external.js";
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
@@ -8,20 +8,20 @@ import { foresee, showGrants } from "../people/grants.js";
 import { deleting } from "../people/leaver.js";
 import { renamePerson, renamingText } from "../people/rename.js";
 import { slots } from "../slots.js";
-import { findUsers } from "../state/lookups.js";
-import { isRefusal } from "../state/rights.js";
+import { allUsers } from "../state/lookups.js";
+import { AddToRoom, EditUser } from "../team/user-dialogs.js";
 import { cleanName } from "../text/names.js";
-import { numberText } from "../text/units.js";
-import { errorText, roleText } from "../text/words.js";
+import { roleText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
-import { checkbox, refusalView, rowMenu, searchField } from "../ui/controls.js";
+import { checkbox, refusalView } from "../ui/controls.js";
 import { dateText, fullText } from "../ui/element.js";
-import { Form, NAME, NEW_PASSWORD } from "../ui/form.js";
+import { NAME, NEW_PASSWORD } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
-import { html, keyed } from "../ui/render.js";
+import { html } from "../ui/render.js";
 import { SessionList } from "../ui/session-list.js";
+import { dayView, isOlder, Table } from "../ui/table.js";
 
-const PAGE_SIZE = 100;
+const INACTIVE_DAYS = 30;
 const POLL_MS = 2000; // while messages are being deleted
 const NO_ADMIN = t("There is no administrator yet. Until you add one, anyone on the server's own machine can act as one.");
 
@@ -79,14 +79,48 @@ const actions = (chat, user) => ({
   },
 });
 
+const isPerson = (user) => !user.Bot && !user.Disabled;
+const kindText = (user) => (user.Bot ? t("Bot") : roleText(user.Role));
+
+function nameView({ User, DisplayName, Email, ConfirmedEmail }) {
+  const known = [DisplayName, Email, ConfirmedEmail?.toLowerCase() !== Email?.toLowerCase() && ConfirmedEmail].filter(Boolean).map(isolated).join(" · ");
+  return html`<bdi>${User}</bdi>${known && html`<small><bdi>${known}</bdi></small>`}`;
+}
+
+const roleView = (user) => html`${kindText(user)} ${user.Disabled && html`<span class="tag bad">${tc("state of an account", "Disabled")}</span>`}
+  ${user.Until && html`<small>${untilText(user.Until)}</small>`}
+  ${user.SecondFactor && html`<small>${t("Two-step login")}</small>`}
+  ${user.Renaming && html`<small>${renamingText(user.Renaming)}</small>`}
+  ${user.DeletingMessages && html`<small>${t("Deleting messages…")}</small>`}`;
+
+const joinedView = ({ CreatedAt }) => html`<time datetime=${CreatedAt} title=${fullText(new Date(CreatedAt))}>${dateText(new Date(CreatedAt))}</time>`;
+
+const COLUMNS = [
+  { title: t("Name"), value: (user) => user.User, view: nameView, picture: (user) => avatar(user.User) },
+  { title: t("Role"), value: kindText, view: roleView },
+  { title: t("Last active"), value: (user) => user.LastActiveOn ?? "", view: (user) => dayView(user.LastActiveOn), isFigure: true },
+  { title: tc("date of joining", "Joined"), value: (user) => user.ID, view: joinedView, isFigure: true },
+];
+
+const FILTERS = [
+  [t("All accounts"), () => true],
+  [t("Administrators"), (user) => isPerson(user) && user.Role === "admin"],
+  [tc("role", "Members"), (user) => isPerson(user) && user.Role === "member"],
+  [t("External people"), (user) => isPerson(user) && user.Role === "external"],
+  [t("Bots"), (user) => user.Bot],
+  [tn("Inactive for {count} day", "Inactive for {count} days", INACTIVE_DAYS), (user) => isPerson(user) && isOlder(user.LastActiveOn ?? user.CreatedAt, INACTIVE_DAYS)],
+  [t("Without two-step login"), (user) => isPerson(user) && !user.SecondFactor],
+  [tc("state of an account", "Disabled"), (user) => user.Disabled],
+];
+
 export class UsersPage {
   #app;
   #draw;
   #notes;
-  #query = "";
-  #limit = PAGE_SIZE;
-  #found = {}; // { users, more, query }, and `problem` if the last load failed
-  #loading = new AbortController();
+  #table;
+  #poll = 0;
+  #editing;
+  #addingToRoom;
   #form;
   #adding;
   #sessions;
@@ -95,7 +129,31 @@ export class UsersPage {
   constructor(app, draw) {
     this.#app = app;
     this.#draw = draw;
-    this.#form = new Form("users", draw);
+    this.#table = new Table(app.chat, draw, {
+      id: "users",
+      label: t("Users"),
+      searchLabel: t("Find by name or mail address"),
+      path: "users",
+      load: (signal) => allUsers(app.chat, signal),
+      keyOf: (user) => user.ID,
+      nameOf: (user) => user.User,
+      textsOf: (user) => [user.User, user.DisplayName, user.Title, user.Email, user.ConfirmedEmail, ...(user.FormerNames ?? [])],
+      columns: COLUMNS,
+      filters: FILTERS,
+      countText: (count) => tn("{count} account", "{count} accounts", count),
+      noneText: (query) => (query ? t("No user matches “{query}”.", { query }) : this.#table.rows.length ? t("No user matches.") : t("There are no users yet.")),
+      menu: (user) => this.#menu(user),
+      actions: (users) => this.#actionsFor(users),
+    });
+    this.#form = this.#table.form;
+    const failed = (problem) => this.#form.fail(problem);
+    const edited = (text, isBad) => {
+      this.#form.setStatus(text, isBad);
+      this.#load();
+    };
+    this.#editing = new EditUser(app.chat, { done: edited, failed });
+    // The selection stays, since new people often need several rooms.
+    this.#addingToRoom = new AddToRoom(app.chat, { done: (text) => this.#form.setStatus(text), failed });
     this.#sessions = new SessionList(app, "user-sessions", () => this.#sessionsDialog.draw(), () => this.#load());
     this.#sessionsDialog = new Dialog({
       name: "user-sessions",
@@ -114,12 +172,12 @@ export class UsersPage {
         this.#form.setStatus(t("{user} can now log in.", { user: cleanName(user) }));
         this.#load();
       },
-      failed: (problem) => this.#form.fail(problem),
+      failed,
     });
   }
 
   enter() {
-    this.#search("");
+    this.#load();
     Promise.all(slots.userNotes.all()).then((view) => {
       this.#notes = view;
       this.#draw();
@@ -127,32 +185,53 @@ export class UsersPage {
   }
 
   leave() {
-    this.#loading.abort();
-    this.#found = {};
-    this.#adding.discard();
+    clearTimeout(this.#poll);
+    for (const dialog of [this.#adding, this.#editing, this.#addingToRoom]) dialog.discard();
     this.#sessionsDialog.close();
-    this.#form.reset();
-  }
-
-  #search(query, limit = PAGE_SIZE) {
-    this.#query = query;
-    this.#limit = limit;
-    this.#draw();
-    this.#load();
+    this.#table.reset();
   }
 
   async #load() {
-    this.#loading.abort();
-    const { signal } = (this.#loading = new AbortController());
-    const query = cleanName(this.#query);
-    const found = await findUsers(this.#app.chat, query, this.#limit, signal).then(
-      (page) => ({ ...page, query }),
-      (problem) => ({ ...this.#found, problem }),
-    );
-    if (signal.aborted) return;
-    this.#found = found;
-    if (found.users?.some((user) => user.DeletingMessages || user.Renaming)) setTimeout(() => signal.aborted || this.#load(), POLL_MS);
-    this.#draw();
+    if (!(await this.#table.load())) return;
+    clearTimeout(this.#poll);
+    if (this.#table.rows?.some((user) => user.DeletingMessages || user.Renaming)) this.#poll = setTimeout(() => this.#load(), POLL_MS);
+  }
+
+  #addToRoom(users) {
+    return this.#form.run((isCurrent) => this.#addingToRoom.show(users.map(({ User }) => User), isCurrent));
+  }
+
+  #actionsFor(users) {
+    const [disabled, enabled] = [users.filter((user) => user.Disabled), users.filter((user) => !user.Disabled)];
+    // Whoever selects everybody must not lock themselves out halfway.
+    const others = enabled.filter(({ ID }) => ID !== this.#app.store.account?.ID);
+    return [
+      enabled.length > 0 && { label: t("Add to a room"), run: () => this.#addToRoom(enabled) },
+      others.length > 0 && { label: t("Disable"), run: () => this.#disableAll(others) },
+      disabled.length > 0 && { label: t("Enable"), run: () => this.#enableAll(disabled) },
+    ];
+  }
+
+  async #changeAll(users, question, options, change, done) {
+    // A selection may have rows that the search hides.
+    const more = html`<p class="selected-names" tabindex="0">${listText(users.map(({ User }) => User))}</p>`;
+    if (await this.#app.ask(question, { ...options, more })) await this.#table.changeEach(users, ({ User }) => change(User), done);
+  }
+
+  #disableAll(users) {
+    const [{ length: count }, [{ User: user }]] = [users, users];
+    if (count === 1) return this.#handOver("disablePerson", user, t("{user} is disabled.", { user }));
+    const explain = t("This ends all their logins and tokens. Administrators get a message about what is left to hand over.");
+    const options = { explain, yes: t("Disable"), danger: true };
+    const done = tn("{count} account is disabled.", "{count} accounts are disabled.", count);
+    return this.#changeAll(users, tn("Disable {count} account?", "Disable {count} accounts?", count), options, (name) => this.#app.chat.disableUser(name), done);
+  }
+
+  #enableAll(users) {
+    const count = users.length;
+    const options = { explain: t("They will be able to log in again."), yes: t("Enable") };
+    const done = tn("{count} account is enabled.", "{count} accounts are enabled.", count);
+    return this.#changeAll(users, tn("Enable {count} account?", "Enable {count} accounts?", count), options, (name) => this.#app.chat.enableUser(name), done);
   }
 
   async #change(action, user) {
@@ -193,58 +272,30 @@ export class UsersPage {
     const showLink = async () => (await import("../people/reset-link.js")).showResetLink(this.#app, User);
     const link = Disabled ? [] : [{ label: t("Create reset link"), run: () => this.#form.run(showLink) }];
     const grants = { label: /* Translators: They is one person. */ t("Tokens and invites they created"), run: () => this.#form.run(() => showGrants(this.#app, User)) };
-    return [{ label: t("Logins and tokens"), run: showSessions }, grants, ...link, rename, ...(Role === "admin" ? [] : [access]), ...changes.map(item), handover, item(remove)];
-  }
-
-  #row(user) {
-    const { User, DisplayName, Email, ConfirmedEmail, Role, Disabled, DeletingMessages, Sessions, CreatedAt } = user;
-    const known = [DisplayName, Email, ConfirmedEmail?.toLowerCase() !== Email?.toLowerCase() && ConfirmedEmail].filter(Boolean).map(isolated).join(" · ");
-    const created = new Date(CreatedAt);
-    return html`<tr>
-      <td class="picture">${avatar(User)}</td>
-      <th scope="row"><bdi>${User}</bdi>${known && html`<small><bdi>${known}</bdi></small>`}</th>
-      <td>${user.Bot ? t("Bot") : roleText(Role)} ${Disabled && html`<span class="tag bad">${tc("state of an account", "Disabled")}</span>`}
-        ${user.Until && html`<small>${untilText(user.Until)}</small>`}
-        ${user.SecondFactor && html`<small>${t("Two-step login")}</small>`}
-        ${user.Renaming && html`<small>${renamingText(user.Renaming)}</small>`}
-        ${DeletingMessages && html`<small>${t("Deleting messages…")}</small>`}</td>
-      <td data-label=${/* Translators: A column: how many sessions an account has. */ t("Logins")}>${numberText(Sessions)}</td>
-      <td data-label=${tc("date of joining", "Joined")}><time datetime=${CreatedAt} title=${fullText(created)}>${dateText(created)}</time></td>
-      <td>${rowMenu(User, this.#form.busy, () => this.#menu(user))}</td>
-    </tr>`;
+    return [
+      { label: t("Edit profile"), run: () => this.#editing.show(user) },
+      rename,
+      !Disabled && { label: t("Add to a room"), run: () => this.#addToRoom([user]) },
+      "-",
+      { label: t("Logins and tokens"), run: showSessions },
+      grants,
+      ...link,
+      "-",
+      Role !== "admin" && access,
+      ...changes.map(item),
+      handover,
+      item(remove),
+    ];
   }
 
   view() {
-    const { users, more, query, problem } = this.#found;
-    if (problem && isRefusal(problem)) return refusalView("users", problem);
-    const none = query ? t("No user matches “{query}”.", { query }) : t("There are no users yet.");
+    const table = this.#table;
+    if (table.isRefused) return refusalView("users", table.problem);
     return html`<div id="users-open">
-      ${users && !this.#app.store.account && html`<p class="status-line" id="users-first">${NO_ADMIN}</p>`}
+      ${table.rows && !this.#app.store.account && html`<p class="status-line" id="users-first">${NO_ADMIN}</p>`}
       ${this.#notes}
-      <div class="section-head">
-        ${searchField("find-user", t("Find by name"), this.#query, (text) => this.#search(text))}
-        <button class="yes" id="to-add-user" type="button" aria-haspopup="dialog"
-          @click=${() => this.#adding.show()}>${icon("plus")}${t("Add user")}</button>
-      </div>
-      ${this.#form.status()}
-      ${problem && html`<p class="status-line bad" role="alert">
-        ${errorText(problem)} <button type="button" @click=${() => this.#load()}>${t("Try again")}</button>
-      </p>`}
-      <table class="listing" aria-label=${t("Users")} ?hidden=${!users?.length}>
-        <thead>
-          <tr>
-            <th scope="col" colspan="2">${t("Name")}</th>
-            <th scope="col">${t("Role")}</th>
-            <th scope="col">${t("Logins")}</th>
-            <th scope="col">${tc("date of joining", "Joined")}</th>
-            <th scope="col"><span class="hidden">${t("Actions")}</span></th>
-          </tr>
-        </thead>
-        <tbody id="users">${keyed(users ?? [], ({ ID }) => ID, (user) => this.#row(user))}</tbody>
-      </table>
-      <p class="help" id="users-none" role="status">${users?.length === 0 && none}</p>
-      ${more && html`<button id="users-more" type="button"
-        @click=${() => this.#search(this.#query, users.length + PAGE_SIZE)}>${t("Show more")}</button>`}
+      ${table.view(html`<button class="yes" id="to-add-user" type="button" aria-haspopup="dialog"
+        @click=${() => this.#adding.show()}>${icon("plus")}${t("Add user")}</button>`)}
     </div>`;
   }
 }

@@ -34,6 +34,14 @@ export function mountSettings(app) {
     name: "my-groups", title: t("Groups"), icon: "at", place: "own", isListed: () => app.store.account?.Role === "member" && ownGroups(app.store).length > 0,
     load: async (draw) => new (await import("./groups-page.js")).GroupsPage(app, draw, "my-groups"),
   }, 58);
+  slots.pages.add({
+    name: "usage", title: /* Translators: Figures about how much the chat is used. */ t("Usage"), place: "team", group: "users",
+    load: async (draw) => new (await import("./usage-page.js")).UsagePage(app, draw),
+  }, 24);
+  slots.pages.add({
+    name: "rooms", title: t("Rooms"), place: "team", group: "rooms",
+    load: async (draw) => new (await import("./rooms-page.js")).RoomsPage(app, draw),
+  }, 30);
   const emojiPage = (/** @type {string} */ name) => ({
     name, title: t("Emoji"), icon: "smile",
     load: async (/** @type {() => void} */ draw) => new (await import("./emoji-page.js")).EmojiPage(app, draw, name),

@@ -29,6 +29,7 @@ export class TrashPage {
     this.#app = app;
     this.#draw = draw;
     this.#form = new Form("trash", draw);
+    app.store.on("trash", () => app.store.shows("trash") && this.enter());
   }
 
   async enter() {
@@ -48,7 +49,7 @@ export class TrashPage {
   /** @param {Room} room */
   async #restore({ Name }) {
     await this.#form.run(() => this.#app.chat.restoreRoom(Name), t("{room} was restored.", { room: Name }));
-    await this.enter();
+    this.#app.store.changed("trash");
   }
 
   /** @param {Room} room */
@@ -56,7 +57,7 @@ export class TrashPage {
     const explain = tn("The room and its {count} message cannot be restored afterwards.", "The room and its {count} messages cannot be restored afterwards.", Messages);
     if (!(await this.#app.ask(t("Delete {room} permanently?", { room: Name }), { explain, yes: t("Delete now"), danger: true }))) return;
     await this.#form.run(() => this.#app.chat.deleteRoom(Name), t("{room} was deleted permanently.", { room: Name }));
-    await this.enter();
+    this.#app.store.changed("trash");
   }
 
   /** @param {Room} room @param {Person} person */
@@ -64,7 +65,7 @@ export class TrashPage {
     const { chat } = this.#app;
     const remove = () => (Private ? chat.removeMember({ room, user }) : chat.removePerson({ room, user }));
     await this.#form.run(remove, /* Translators: The person was removed from a deleted room, which may yet be restored. */ t("{user} will not get {room} back.", { user, room }));
-    await this.enter();
+    this.#app.store.changed("trash");
   }
 
   /** @param {Room} room */

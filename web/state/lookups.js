@@ -12,22 +12,15 @@ export const findPeople = async (chat, contains, limit = 50) => (await chat.peop
 /** [{ User, Role, Since }] of a private room, alphabetically. @param {Chat} chat @param {string} room */
 export const roomMembers = async (chat, room) => (await chat.members(room)).sort(byUser);
 
-/**
- * The first `limit` accounts whose name contains `text`, alphabetically. It asks for whole pages, because the node's
- * order is another. Beyond PAGE_MAX matches, a higher limit may add names in between.
- * @param {Chat} chat @param {string} text @param {number} limit @param {AbortSignal} [signal]
- */
-export async function findUsers(chat, text, limit, signal) {
-  const query = { limit: PAGE_MAX, contains: text || undefined };
-  let page = await chat.users(query);
+/** All accounts, for administrators. @param {Chat} chat @param {AbortSignal} [signal] */
+export async function allUsers(chat, signal) {
+  let page = await chat.users({ limit: PAGE_MAX });
   const users = [...page.users];
-  while (page.more && users.length < limit && !signal?.aborted) {
-    page = await chat.users({ ...query, after: page.users.at(-1)?.User });
+  while (page.more && !signal?.aborted) {
+    page = await chat.users({ limit: PAGE_MAX, after: users.at(-1)?.User });
     users.push(...page.users);
   }
-  // Only the server knows which account a name in look-alike letters collides with.
-  if (text && !users.length && !signal?.aborted) await chat.user(text).then((user) => users.push(user), () => {});
-  return { users: users.sort(byUser).slice(0, limit), more: page.more || users.length > limit };
+  return users;
 }
 
 /**
