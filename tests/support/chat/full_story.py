@@ -73,7 +73,7 @@ from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.move_commands import next_copies, orders_to_move, principal_of_copy
 from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
-from tests.support.chat.owner_commands import about_owners
+from tests.support.chat.owner_commands import about_creators, about_owners
 from tests.support.chat.random_renames import about_renames
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 from tests.support.chat.settings import random_change
@@ -161,6 +161,7 @@ class FullStory(Story):
             groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
             groups += [self._sign_on, self._bot_sockets] * 2
         groups += [self._notifications, self._member_rights] * (level >= 5)
+        groups += [lambda: about_creators(random, self.state, self.account)] * 3 * (5 <= level < 7)
         groups += [lambda: [SetTimeBack(random.random() < 0.5).command()]] * (level >= 6 and random.random() < 0.3)
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]

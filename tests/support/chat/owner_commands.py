@@ -11,6 +11,7 @@ from raftchat.chat.handover.holdings import groups_held, heir_of, rooms_held
 from raftchat.chat.rooms.owners import SetOwner
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import SetGroup, set_group
+from raftchat.chat.team.member_rights import ChangeOwnRoom, ImportCreator, ImportEmojiOwner, SetOwnEmoji, SetSwitches
 
 
 def about_owners(random: Random, state: ChatState, key: bytes, account: int) -> list[Command]:
@@ -33,3 +34,16 @@ def about_owners(random: Random, state: ChatState, key: bytes, account: int) -> 
             commands.append(HandOverRoom(holder, heir, LOCAL_ADMIN, "::1", *lists).command(room))
     news = list(state.handovers.news.items())[:1]
     return commands + [HandoverTold(*people, each.changed_at).command() for people, each in news]
+
+
+def about_creators(random: Random, state: ChatState, account: int) -> list[Command]:
+    """The next step by which a creator changes a room. That works only at levels 5 and 6, which stories soon pass."""
+    rights = state.member_rights
+    if not (rights.switches.rooms and rights.switches.emoji):
+        return [SetSwitches(LOCAL_ADMIN, rooms=True, emoji=True).command()]
+    own = [(key, each.account) for key, each in rights.creators.items()]
+    changes = [ChangeOwnRoom(by, "::1", random.choice("TU")).command(key) for key, by in own]
+    public = sorted(key for key in state.my_rooms.created if key not in state.access.rooms)
+    imports = [ImportCreator(account).command(key) for key in public[:2]]
+    imports += [ImportEmojiOwner(account, name).command() for name in sorted(state.emoji.by_name)[:1]]
+    return [*changes, *imports, SetOwnEmoji(account, "::1", "a", ("1" * 64, 10)).command()]

@@ -35,7 +35,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/retention"): {"MaxAge": "30d"},
     ("put", "/rooms/{room}/retention"): {"MaxAge": "30d"},
     ("post", "/raft/transfer"): {"To": 2},
-    ("post", "/users/{user}/handover"): {"To": "björn"},
+    ("post", "/users/{user}/handover"): {"To": "alice"},
     ("post", "/users"): {"User": "björn", "Password": PASSWORD},
     ("post", "/login"): {"User": "alice", "Password": PASSWORD},
     ("put", "/me/rooms/{room}"): {"Starred": True},

@@ -59,9 +59,8 @@ class SetGroup(Requested):
 
 
 def set_group(name: str, accounts: Iterable[int] | None, owners: Iterable[int] | None = None) -> SetGroup:
-    return SetGroup(
-        name, names.guards(name), *(None if ids is None else sorted(set(ids)) for ids in (accounts, owners))
-    )
+    people, owning = (None if ids is None else sorted(set(ids)) for ids in (accounts, owners))
+    return SetGroup(name, names.guards(name), people, owning)
 
 
 class Group(NamedTuple):
