@@ -13,6 +13,9 @@ const MESSAGES_MAX = 50_000;
 const FILES_MAX_BYTES = 500 << 20;
 const DAYS_OFFERED = 7;
 
+/** @param {Record<string, string>} values */
+const checkPeriod = ({ from, to }) => (to && to < from ? { to: t("The period ends before it begins.") } : null);
+
 /** @param {import("../app.js").App} app */
 export function mountTranscripts(app) {
   const { store, chat, notice } = app;
@@ -40,7 +43,7 @@ export function mountTranscripts(app) {
         t("Times are in {zone}.", { zone: timeZone() }),
         t("A download holds at most {count} messages and {size} of files.", { count: numberText(MESSAGES_MAX), size: sizeText(FILES_MAX_BYTES) }),
       )}</p>`,
-    check: (/** @type {Record<string, string>} */ { from, to }) => (to && to < from ? { to: t("The period ends before it begins.") } : null),
+    check: /** @type {any} */ (checkPeriod),
     send: (/** @type {Record<string, string>} */ { from, to }) => download({ room: shownRoom, from, to }),
     done: sayDone,
     failed: sayFailed,
@@ -58,8 +61,8 @@ export function mountTranscripts(app) {
       if (dialog.form.busy) return notice(t("Your last download is still running."));
       shownRoom = room;
       dialog.show();
-      app.find("transcript-from").value = fieldValue(inDays(-DAYS_OFFERED, 0));
-      app.find("transcript-to").value = `${fieldValue(new Date()).slice(0, 10)}T23:59`;
+      Object.assign(app.find("transcript-from"), { value: fieldValue(inDays(-DAYS_OFFERED, 0)) });
+      Object.assign(app.find("transcript-to"), { value: `${fieldValue(new Date()).slice(0, 10)}T23:59` });
     },
     /** @param {string} room @param {number} thread */
     ofThread(room, thread) {
