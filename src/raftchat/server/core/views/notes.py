@@ -19,6 +19,7 @@ NOTE = api.shape(
 
 def note_json(state: ChatState, key: bytes) -> Json:
     """Return a `NOTE`. Checks no rights."""
-    note = state.notes.described(state, key) | {"Version": state.notes.version(key)}
+    note = state.notes.described(state, key)
     writer = state.accounts.named(note.get("User", ""))
-    return note | {"Text": with_present_mentions(state, note["Text"], writer.id if writer else 0)}
+    text = with_present_mentions(state, note["Text"], writer.id if writer else 0)
+    return note | {"Text": text, "Version": state.notes.version(key)}

@@ -59,7 +59,7 @@ class PageCache:
                 self.changed(key, None if changes.is_deleted(number) else number)
             for each in applied.events(Changed):
                 self.changed(each.key, each.id)
-            if applied.events(ReactionsHidden) or applied.events(AccountRenamed):
+            if any((applied.events(ReactionsHidden), applied.events(AccountRenamed))):
                 self._clear()
 
         replica.subscribe(outdate, Stage.FIRST, recover=self._clear)
