@@ -205,6 +205,7 @@ def full_state() -> ChatState:
     state.lines._changed[b"kept"] = 3
     state.notes._of[b"kept"] = Note(3, 0, 0, 1000)
     state.moves.targets.add(b"kept")
+    state.renames.last_id = 3
     state.urgent.sent.append(Sent(1000, 10, "kept", (9,)))
     state.rung_alerts.load([(1, 1000)], state)
     state.due_notices.add(Topic.UPGRADE)

@@ -33,7 +33,7 @@ class _Reader:
             own = {mark for mark, each in self._readable.items() if each.author is self._person}
             found = {_mark(each["Post"]) for each in self._get("/search?q=news+from:me&limit=100")}
             assert own <= found, f"{self._person.name} does not find their own {own - found}"
-            for path in ("/me/inbox", "/me/rooms", "/me/threads", "/me/unread"):
+            for path in ("/me/inbox", "/me/rooms", "/me/lines", "/me/threads", "/me/unread"):
                 self._get(path)
         self._get("/rooms")
 
@@ -50,7 +50,7 @@ class _Reader:
     def _check_room(self, room):
         wanted = {mark: each for mark, each in self._readable.items() if each.room is room}
         lines = self._get(f"/rooms/{room.name}/lines")
-        assert room.admits(self._person) or not lines, f"{self._person.name} reads the lines of {room.name}"
+        assert (lines is not None) == room.admits(self._person), f"{self._person.name} reads {lines} in {room.name}"
         for address in (room.name, *room.titles[-2:]):
             self._check_messages(self._get(f"/rooms/{address}?limit=1000") or [], wanted, address)
 
