@@ -19,7 +19,7 @@ POSTS = 1500
 @pytest.mark.deep
 def test_a_new_leader_finishes_a_rename(new_cluster, monkeypatch):
     cluster = new_cluster(3, *SMALL).start()
-    leader = cluster.leader()
+    leader, other = cluster.leader(), cluster.followers()[0]
     register(leader, "ada", Role="admin")
     admin = token_of(leader, "ada")
     register(leader, "quentin", token=admin)
@@ -33,7 +33,6 @@ def test_a_new_leader_finishes_a_rename(new_cluster, monkeypatch):
 
     monkeypatch.setenv("RAFTCHAT_DATA_DIR", str(leader.data_dir))
     command("user", "rename", "quentin", "noor")
-    other = cluster.followers()[0]
 
     def progress():
         return asked(other, "GET", "/users/noor", admin).json().get("Renaming")
