@@ -140,6 +140,7 @@ def walk_routes(company, token, room, user, text="hi"):
     body |= {"Question": text, "Options": ["yes", "no"], "Section": "own", "Sections": [], "Closed": True}
     body |= {"Missed": True, "Email": "eve@example.org", "UrgentFor": ""}
     body |= {"Text": "t", "Base": "", "Into": room}
+    body |= {"Room": room}
     texts = {"q": "hello", "notes": "true", "at": "2001-01-01T00:00:00Z", "time": "2001-01-01T00:00:00Z", "ids": id}
     for route, _ in sorted(declared_routes(), key=lambda each: each[0].method != "GET"):
         path = re.sub(r"{(\w+)[^}]*}", lambda found: quote(str(values.get(found[1], "x"))), route.path)

@@ -131,6 +131,7 @@ BODIES: dict[tuple[str, str], Any] = {
 """One that is right for each route that takes JSON."""
 REFUSED_LATER = {
     "/team/setup": "setup_done",
+    "/rooms/{room}/messages/{id}/move": "room_not_found",
     "/team/bucket/claim": "bucket_not_set",
     "/team/bucket/move-out": "bucket_unused",
     **dict.fromkeys(("/me/passkeys", "/me/passkeys/options", "/login/passkey"), "passkeys_unavailable"),
