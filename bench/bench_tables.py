@@ -53,7 +53,9 @@ def test_tables_of_a_large_team_open_within_a_second(
         import_team(cluster, tmp_path / "team.jsonl")
         node = cluster.start()[0]
         register(node, "root", Role="admin")
-        page = visit_as(new_context().pages[0], node, "root", "/#//appearance")
+        page = new_context().pages[0]
+        page.set_default_timeout(120_000)  # CPU times can be measured on a busy machine too.
+        visit_as(page, node, "root", "/#//appearance")
         session = page.context.new_cdp_session(page)
         session.send("Performance.enable", {"timeDomain": "threadTicks"})
 

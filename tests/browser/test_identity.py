@@ -179,7 +179,7 @@ def test_the_rule_leads_an_open_page_through_the_setup_and_back(node, new_contex
         if page is ada:
             open_page(ada, "login-rules")
             ada.get_by_label("Everybody who has a password").check()
-            ada.get_by_role("button", name="Apply").click()
+            ada.locator("#login-rules-page").get_by_role("button", name="Apply").click()
             expect(ada.locator("#factor-missing")).to_have_text("bob")
             expect(bob.locator("#two-step-state")).to_have_text("Set up two-step login to continue")
             bob.reload()

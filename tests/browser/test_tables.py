@@ -62,6 +62,10 @@ def test_administrator_edits_people_and_changes_several_rows_at_once(new_context
     open_page(page, "rooms")
     board = page.locator("#team-rooms tr", has_text="board")
     expect(board.locator("[data-label=People]")).to_have_text("2")
+    act(page, "board", "Members")
+    root("PUT", "/rooms/general/settings", Title="Hall")
+    expect(page.locator("#room-members .name")).to_have_count(4)
+    page.click("#members-close")
     act(page, "board", "Add everybody")
     answer(page, "Add everybody")
     expect(page.locator("#team-rooms-status")).to_have_text("1 person was added.")
@@ -72,7 +76,7 @@ def test_administrator_edits_people_and_changes_several_rows_at_once(new_context
     answer(page, "Delete")
     expect(page.locator("#trash li")).to_have_count(2)
     page.get_by_role("button", name="Restore lab").click()
-    expect(page.locator("#team-rooms th > bdi")).to_have_text(["board", "general", "lab"])
+    expect(page.locator("#team-rooms th > bdi")).to_have_text(["board", "Hall", "lab"])
 
 
 @pytest.mark.sampled(group="short")

@@ -48,6 +48,7 @@ export class Members {
   #app;
   #room = "";
   #administers = false;
+  #page = ""; // on which it was opened
   #members = [];
   #query = "";
   #turn = 0;
@@ -67,6 +68,7 @@ export class Members {
   show(room, administers = false) {
     this.#room = room;
     this.#administers = administers;
+    this.#page = this.#app.store.shown;
     this.#members = [];
     this.#query = "";
     this.#list.reset();
@@ -87,7 +89,7 @@ export class Members {
 
   #follow() {
     const { shown, room } = this.#app.store;
-    if (shown === "room" && room === this.#room && (this.#role || this.#manages)) this.#draw();
+    if (shown === this.#page && (shown !== "room" || room === this.#room) && (this.#role || this.#manages)) this.#draw();
     else this.#dialog.close();
   }
 

@@ -88,7 +88,7 @@ export class AddToRoom {
           ${group(tc("kind of room", "Public"), this.#rooms.filter((room) => !room.Private))}
           ${group(tc("kind of room", "Private"), this.#rooms.filter((room) => room.Private))}
         </select>`),
-      check: (/** @type {{ room: string }} */ { room }) => !room && { room: t("Choose a room.") },
+      check: /** @type {any} */ ((/** @type {{ room: string }} */ { room }) => !room && { room: t("Choose a room.") }),
       send: (/** @type {{ room: string }} */ { room }) => chat.addPeople(room, { users: this.#users }),
       done: (/** @type {object} */ _, /** @type {{ Added: number }} */ { Added }) => done(addedText(Added)),
       failed,

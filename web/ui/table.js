@@ -189,7 +189,7 @@ export class Table {
 
   async #download() {
     const response = await this.#chat.request(this.#options.path, { format: "csv" });
-    saveFile(await response.json(), `${this.#options.path.split("/").at(-1)}.csv`);
+    saveFile(/** @type {Blob} */ (await response.json()), `${this.#options.path.split("/").at(-1)}.csv`);
   }
 
   /** @param {Row} row */

@@ -28,6 +28,7 @@ from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
 from raftchat.chat.team.groups import set_group
 from raftchat.chat.team.member_rights import SetOwnEmoji, SetSwitches
 from raftchat.chat.team.settings import ChangeTeamSettings
+from raftchat.chat.team.usage import Figures, ImportUsage
 from raftchat.datadir.file_store import FileStore
 from tests.support.server.lived_in import ADMIN, NAMES, Team
 from tests.support.stand_ins.website import png
@@ -193,3 +194,10 @@ def test_the_switch_for_messages_on_devices_moves_with_the_team(team, is_on):
     team.do(ChangeTeamSettings(ADMIN.account, keep_on_devices=is_on).command())
     state = team.moved()[1]
     assert state.team_settings.current.keep_on_devices is is_on
+
+
+def test_figures_by_month_move_with_the_team_and_the_import_itself_counts_for_nothing(team):
+    team.do(ImportUsage({"2020-01": Figures(2, 30)}, [(team.ids["bob"], 18_262)]).command())
+    state = team.moved()[1]
+    assert state.usage.months(state) == {"2020-01": (2, 30)}
+    assert state.usage.last_days == {state.accounts.named("bob").id: 18_262}
