@@ -15,8 +15,9 @@ from bench.bench_rest import cpu_s
 from bench.scenario import add_figure, run_once
 from tests.support.browser.fixtures import NewContext, launch, new_context, playwright
 from tests.support.browser.page import visit_as
-from tests.support.nodes.cluster import Cluster, command
+from tests.support.nodes.cluster import Cluster, raft_chat
 from tests.support.nodes.people import device, register
+from tests.support.nodes.starts import run_command
 
 __all__ = ["launch", "new_context", "playwright"]
 
@@ -43,7 +44,8 @@ def import_team(cluster: Cluster, path: Path) -> None:
     now = datetime.now(UTC).isoformat()
     lines += ({"RoomName": f"room-{n}", "PostedAt": now, "User": people[n], "Message": "hello"} for n in range(SIZE))
     path.write_bytes(b"\n".join(map(orjson.dumps, lines)))
-    command("import", "jsonl", path, "--data-dir", cluster[1].data_dir, "--cluster", cluster.peers[0])
+    place = "--data-dir", cluster[1].data_dir, "--cluster", cluster.peers[0]
+    run_command([*raft_chat(), "import", "jsonl", path, *place], timeout=600, check=True)
 
 
 def test_tables_of_a_large_team_open_within_a_second(
