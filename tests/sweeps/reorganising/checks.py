@@ -33,8 +33,8 @@ class _Reader:
             own = {mark for mark, each in self._readable.items() if each.author is self._person}
             found = {_mark(each["Post"]) for each in self._get("/search?q=news+from:me&limit=100")}
             assert own <= found, f"{self._person.name} does not find their own {own - found}"
-            for path in ("/me/inbox", "/me/rooms", "/me/lines", "/me/threads", "/me/unread"):
-                self._get(path)
+            for path in ("/me/inbox", "/me/rooms", "/me/lines", "/me/inbox/rooms"):
+                assert self._get(path) is not None, f"{self._person.name} is refused {path}"
         self._get("/rooms")
 
     def _get(self, path):

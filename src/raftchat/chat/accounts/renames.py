@@ -166,7 +166,8 @@ class Renames(Part):
         shape = tuple[Natural, list[tuple[Positive, list[tuple[str, _Guards]], dict[str, int]]], list[PendingRename]]
         self.last_id, former, pending = msgspec.convert(value, shape)
         for id, held, acquired in former:
-            self.acquired[id] = acquired
+            if acquired:
+                self.acquired[id] = acquired
             account = self._renamed[id] = state.accounts.by_id[id]
             for name, guards in held:
                 state.accounts.add_former_name(account, name, guards)
