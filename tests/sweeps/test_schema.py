@@ -78,6 +78,7 @@ CANNOT_BE_SAID = {
     "body_unknown_member",  # which names count as misspellings
     "until_invalid",  # that it goes with one role
     "keep_invalid",  # that it goes with "Private":true
+    "people_invalid",  # that exactly one of Users and Everybody is given
     "time_invalid",  # ISO 8601, in which the offset is optional
     "invalid_search",  # the query language, and the names of time zones
 }

@@ -40,7 +40,7 @@ ENGLISH_DETAILS = {
         invite_wrong_type endpoint_invalid keys_invalid page_invalid files_invalid file_name_invalid read_id_invalid
         room_missing room_invalid quiet_invalid quiet_days_invalid paused_until_invalid until_invalid retention_invalid
         retention_unknown_member retention_wrong_type field_wrong_type max_days_invalid keep_invalid
-        base_missing base_invalid""",
+        base_missing base_invalid people_invalid""",
     "for the authors of bots": "layout_invalid layout_too_large manifest_invalid bot_failed",
     "for operators, who search the manual for them": "change_refused member_not_replaceable not_caught_up",
 }
