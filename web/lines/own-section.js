@@ -19,7 +19,8 @@ export class OwnLines {
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
-    [this.#app, this.#draw] = [app, draw];
+    this.#app = app;
+    this.#draw = draw;
   }
 
   enter() {

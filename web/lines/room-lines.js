@@ -30,10 +30,10 @@ export class RoomLines {
   of(room, from) {
     const known = this.#known.get(room);
     const version = this.#app.store.rooms.get(room)?.linesVersion ?? 0;
-    const isCurrent = known?.version === version;
-    if (version && !this.#reading.has(room) && !(isCurrent && (known.isWhole || known.lines[0].ID < from))) {
-      this.#read(room, isCurrent ? known : { version, lines: [], isWhole: false }, from);
-    }
+    /** @type {Known} */
+    const current = known && known.version === version ? known : { version, lines: [], isWhole: false };
+    const isEnough = current.isWhole || current.lines[0]?.ID < from;
+    if (version && !isEnough && !this.#reading.has(room)) this.#read(room, current, from);
     return known?.lines ?? [];
   }
 

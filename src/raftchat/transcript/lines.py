@@ -44,13 +44,13 @@ def _sentence(words: Catalog, line: Line, *, has_target: bool) -> str:
             return words.t("{name} restored this room from the trash.")
         case LineKind.MOVED if has_target:
             return words.tn(
-                "{name} moved {count} message to {room}.", "{name} moved {count} messages to {room}.", line.count
+                "{name} moved {count} message to {room}.", "{name} moved {count} messages to {room}.", line.moved
             )
         case LineKind.MOVED:
             return words.tn(
                 "{name} moved {count} message to another room.",
                 "{name} moved {count} messages to another room.",
-                line.count,
+                line.moved,
             )
         case LineKind.MERGED if has_target:
             return words.t("This room was merged into {room}.")

@@ -52,7 +52,7 @@ class LineKind(IntEnum):
     RESTORED = 8
     """From the trash."""
     MOVED = 9
-    """`count` messages were moved to `target`, where the first is `message`."""
+    """Messages were moved to `target`, where the first is `message`."""
     MERGED = 10
     """The room was merged into `target`."""
     HOOK = 11
@@ -83,7 +83,8 @@ class Line(NamedTuple):
     target: bytes = b""
     """The key of another room. Empty if that room was removed since."""
     message: int = 0
-    count: int = 0
+    moved: int = 0
+    """How many messages."""
     slot: int = 0
     """Tells the lines of one ID apart."""
 
@@ -199,8 +200,8 @@ class Lines(TablePart):
         """Yield the lines whose IDs are among `ids`, oldest first."""
         rows = self._lines.scan(key, start=(ids.start,), stop=(ids.stop,), reverse=reverse)
         for id, slot, kind, time_ms, by, as_admin, target, since, message, count in rows:
-            leads_to = (target, message) if self._since.get(target) == since else (b"", 0)
-            yield Line(id, LineKind(kind), time_ms, by, bool(as_admin), *leads_to, count, slot)
+            line = Line(id, LineKind(kind), time_ms, by, bool(as_admin), target, message, count, slot)
+            yield line if not target or self._since.get(target) == since else line._replace(target=b"", message=0)
 
     def people(self, key: bytes, line: Line) -> list[int]:
         """The accounts that the line is about, besides `by`. Some may be deleted by now."""
@@ -220,7 +221,7 @@ class Lines(TablePart):
             return account.name if (account := state.accounts.by_id.get(id)) and sees_person(id) else None
 
         shown: dict[str, Any] = {"ID": line.id, "Kind": line.kind.name.lower(), "At": rfc3339(line.time_ms).decode()}
-        more = {"By": name_of(line.by), "AsAdmin": line.as_admin, "Count": line.count}
+        more: dict[str, object] = {"By": name_of(line.by), "AsAdmin": line.as_admin, "Count": line.moved}
         more |= {"Users": [name_of(id) for id in self.people(key, line)]}
         if line.target and sees_room(line.target):
             more |= {"Target": line.target.decode(), "TargetID": line.message}

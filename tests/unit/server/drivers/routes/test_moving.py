@@ -81,7 +81,7 @@ def test_a_moved_thread_keeps_its_authors_times_and_all_that_hangs_on_it(team: M
         ("b", copy)
     ]
     (line,) = team.state.lines.within(b"a", range(root, root + 1))
-    assert (line.target, line.message, line.count) == (b"b", copy, 3)
+    assert (line.target, line.message, line.moved) == (b"b", copy, 3)
     assert team.ask("PATCH", f"/rooms/b/messages/{copy}", team.yan, {"Message": "still mine"}).is_success
     assert team.get(copy)["Moved"]["ID"] == root
 
