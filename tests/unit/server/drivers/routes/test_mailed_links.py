@@ -170,6 +170,7 @@ def test_new_address_in_the_profile_ends_the_confirmed_one_and_its_owner_is_told
 
 def test_own_reset_link_ignores_the_host_header_and_spares_an_administrators_link(mailed: Mailed):
     handed = mailed.ask("POST", "/users/yan/reset-link", mailed.zoe).json()["URL"].rpartition("/")[2]
+    assert "zoe made a reset link" in mailed.server.take(YAN).text
     forget(mailed, "yan", Host="evil.example")
     first = mailed.server.take(YAN)
     assert first.links == [f"https://chat.example.org/#//reset/{first.code}"]
