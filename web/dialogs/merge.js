@@ -79,7 +79,7 @@ function view() {
     ${dialog.heading(t("Merge {room}", { room: titleOf(store, room) }))}
     ${form.view(merge, html`
       <p class="help" id="merge-about">${t("Its people and webhooks go to another room. Its messages stay here, and this room is archived.")}</p>
-      ${form.labelled({ name: "into", label: t("Merge into") }, select)}
+      ${form.labelled({ name: "into", label: t("Merge into"), hint: "", codes: null }, select)}
       <div id="merge-plan" role="status">
         ${plan && effects(plan).map((text) => html`<p class="help">${text}</p>`)}
         ${count > 0 && html`<p class="status-line bad">${store.rooms.get(room)?.role && plan?.Hooks

@@ -130,6 +130,7 @@ BODIES: dict[tuple[str, str], Any] = {
 }
 """One that is right for each route that takes JSON."""
 REFUSED_LATER = {
+    "/rooms/{room}/merge": "room_not_found",
     "/team/setup": "setup_done",
     "/rooms/{room}/messages/{id}/move": "room_not_found",
     "/team/bucket/claim": "bucket_not_set",

@@ -86,6 +86,8 @@ def test_dry_run_changes_nothing(team, request_):
     team.must("PUT /retention", {"MaxMessages": 1000})
     team.must("PUT /rooms/hall/retention", {"MaxMessages": 1000})
     body = {"MaxMessages": 1} if request_.startswith("PUT") else None
+    if request_.endswith("/merge"):
+        body = {"Into": "board", "ShowToMore": True}
     with team.unchanged():
         assert team.ask(team.path_of(request_), body, params={"dry_run": "true"}).status_code == 200
         for value in ("", "1", "True", "yes"):

@@ -11,6 +11,7 @@ from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.feeds.presence import INTERVAL_S
 from raftchat.server.core.http.shape import Shape
 from raftchat.server.core.services.faults import carry_on
+from raftchat.server.core.services.room_addresses import room_called
 from raftchat.server.core.services.services import Services
 
 
@@ -70,8 +71,8 @@ class TypingFeed(ShownRoomFeed):
         signals.on("typing", self._on_signal, int, str, int)
 
     def received(self, subscription: Subscription, frame: TypingRequest) -> None:
-        if subscription.login.session is not None and not subscription.login.revoked:
-            self.types(subscription.login.session, frame.typing.room_name.encode())
+        if (session := subscription.login.session) is not None and not subscription.login.revoked:
+            self.types(session, room_called(self._services, session, frame.typing.room_name.encode()))
 
     def types(self, session: Session, key: bytes) -> None:
         """Does nothing if the session is read-only or sees no such room, or its account has typed just before."""

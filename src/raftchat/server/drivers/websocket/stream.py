@@ -19,6 +19,7 @@ from msgspec import UNSET
 from starlette.types import Receive, Scope, Send
 
 from raftchat._log import LogError
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key
 from raftchat.server.core.access.guests import is_too_early
@@ -101,12 +102,10 @@ class Stream:
             require_origin(services, scope)
             credential = credential_in(services, scope)
             session = await session_or_guest(services, credential)
-            if options.rooms is not None:
-                if any(may_be_new_title(services, session, key) for key in options.rooms):
-                    with suppress(Problem):  # Without a leader, a socket may listen to what this node has.
-                        await services.wait_current()
-                meant = (room_meant(services, session, key) for key in options.rooms)
-                options = options._replace(rooms=frozenset(meant))
+            if any(may_be_new_title(services, session, key) for key in options.rooms or ()):
+                with suppress(Problem):  # Without a leader, a socket may listen to what this node has.
+                    await services.wait_current()
+            options = self._with_rooms_meant(options, session)
             require_rooms(session, options.rooms)
             if session is None and not options.login and services.is_ready:
                 with suppress(Problem):  # Without a leader, a guest may listen to what this node has.
@@ -130,6 +129,7 @@ class Stream:
             elif options.login or services.auth == "required":
                 if not await self._first_frame(socket, login, receive, options):
                     return
+                options = self._with_rooms_meant(options, login.session)
                 reset = await self._reset(options)
             else:
                 login.listen_as_guest()
@@ -215,6 +215,11 @@ class Stream:
             if keeps_up:
                 subscription.send(HeartbeatFrame(services.replica.applied_index))
 
+    def _with_rooms_meant(self, options: _StreamOptions, session: Session | None) -> _StreamOptions:
+        """Return the options with keys in place of titles. Only a member's session knows those of a private room."""
+        meant = options.rooms and frozenset(room_meant(self._services, session, key) for key in options.rooms)
+        return options._replace(rooms=meant)
+
     async def _first_frame(
         self, socket: SocketProtocol, login: SocketLogin, receive: Receive, options: _StreamOptions
     ) -> bool:
@@ -239,6 +244,7 @@ class Stream:
             if token is None:
                 return
             session = await identify(self._services, Credential(digest_of(token)))
+            options = self._with_rooms_meant(options, session)
             if options.login or self._services.auth == "required":
                 require_rooms(session, options.rooms)
         except Problem as problem:

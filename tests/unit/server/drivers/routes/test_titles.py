@@ -94,6 +94,16 @@ def test_socket_watches_posts_and_marks_by_a_title_and_hears_of_new_ones(office)
         assert office.told(socket, "Aliases") == [["Project Apollo", "Sales / EMEA", "Growth"]]
 
 
+def test_socket_that_logs_in_by_a_frame_watches_a_private_room_by_its_title(office):
+    retitle(office, "Board", NAME, office.zoe).raise_for_status()
+    token = office.ask("POST", "/me/tokens", office.yan, {"Rooms": ["board"]}).json()["Token"]
+    with office.socket(query="?room=board&login=true") as socket:
+        socket.send(json.dumps({"Token": token}))
+        office.wait_subscribed(1)
+        office.post(office.zoe, "secret").raise_for_status()
+        assert [post["Message"] for post in office.told(socket, "Post")] == ["secret"]
+
+
 def test_slack_bot_posts_by_a_title_and_cannot_create_a_channel_with_it(office):
     bot = make_bot(office.worker.client, token=office.bob)
     posted = office.ask("POST", "/slack/api/chat.postMessage", bot.token, {"channel": "#project-apollo", "text": "hi"})
