@@ -231,7 +231,7 @@ def room_settings(walker: Walker, team: Team) -> None:
     walker.open("#settings-merge")
     walker.page.select_option("#merge-form-into", ROOM)
     walker.page.wait_for_selector("#merge-plan p")
-    walker.open("#merge-about")
+    walker.look()
     walker.click("#merge-close")
     walker.open("#settings-hooks", "Add outgoing")
     walker.click("#hook-outgoing-close")
