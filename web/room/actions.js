@@ -8,7 +8,7 @@ import { asMention } from "../text/escaping.js";
 import { excerpt } from "../text/excerpt.js";
 import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
-import { mayCurate } from "../state/room-settings.js";
+import { mayCurate, ownsRoom } from "../state/room-settings.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
 import { notLoadedText } from "../ui/not-loaded.js";
@@ -154,7 +154,7 @@ export class MessageActions {
     // A phone's sheet may cover the message.
     const heading = matchMedia("(max-width: 720px)").matches && { heading: excerpt(message, 32) };
     const show = (items) => (this.#closeMenu = showMenu(opener, [heading, ...items]));
-    const mayMove = this.hasAccount && this.canWrite && this.#rights(message).delete;
+    const mayMove = this.hasAccount && this.canWrite && (this.#rights(message).delete || ownsRoom(this.#app.store, room));
     const rare = [
       !thread && this.canWrite && { label: t("Reply in room"), icon: "reply", run: () => this.reply(message) },
       thread && { label: t("Show in room"), icon: "hash", run: () => this.#app.beside.showInRoom(ThreadOnly ? Thread : ID) },

@@ -120,7 +120,7 @@ SETTINGS = {
     "Message.Call,BuiltInCall": (Reported("call: only"), Reported("post of the type custom_calls")),
     "Message.Layout,Fallback,Source": (Reported("buttons"), Reported("attachments.actions")),
     "Message.Guest,KeepUnread,Scheduled,Reminder,Streaming,Assistant,ByAssistant,Confirm": both(LACKS),
-    "Message.Urgent,NotUrgent,NoAccount": both(LACKS),
+    "Message.Urgent,NotUrgent,NoAccount,Moved": both(LACKS),
     "React.emoji,on,replaces": both(Brought("messages/0/Reactions")),
     "Pin.on": both(Brought("messages/0/Pinned")),
     "SetTask.state,assignee,author,replaces ImportTask.state,assignee,author,maker RemoveTask": both(LACKS),
@@ -148,7 +148,7 @@ NO_SETTINGS = """
     rooms feature_level orphans purges reset_links read_before done_marks bot_passes bot_places bot_endpoints tickets
     renewals health trash join_tokens domain domain_names clock vacuum alerts answers takeovers offsite_copies
     dismissals restart_turns time_corrections hooks mail_queue downloads bucket due_notices nudges
-    additions usage
+    additions usage moves
     urgent rung_alerts file_texts handovers
 
     Record Note Delete BeginSession Revoke EndAccess SetUp CreateInvite RevokeInvite AcceptInvite LogIn Continue

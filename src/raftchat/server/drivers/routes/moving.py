@@ -69,7 +69,7 @@ async def _move(services: Services, request: Request) -> Response:
     writer, (room, id) = admit(services, caller_of(request.scope)), message_in_path(services, request)
     given = await read_shape(request, services.config, Move)
     if given.room is None and given.reply_to is None:
-        raise Problem("invalid_body", "Say where it should go, with Room, ReplyTo or both.")
+        raise Problem("room_missing", "Say where it should go, with Room, ReplyTo or both.", kind="invalid_body")
     try:
         target = room if given.room is None else room_key(given.room, services.config)
     except Refused as refused:

@@ -139,7 +139,15 @@ def test_a_move_needs_the_right_to_the_message_and_to_the_target(team: Movers) -
         code(team.move(ada, root, Room="b")),
     ] == [
         *("move_forbidden", "room_not_found", "room_not_found", "announcements_only", "move_pointless"),
-        *("move_pointless", "message_not_found", "invalid_body", "move_direct", "move_direct", "message_not_found", ""),
+        *(
+            "move_pointless",
+            "message_not_found",
+            "room_missing",
+            "move_direct",
+            "move_direct",
+            "message_not_found",
+            "",
+        ),
     ]
 
 
