@@ -30,7 +30,7 @@ export type App = {
   editStatus(): void;
   editTitle(room: string): void;
   editTopic(room: string): void;
-  invite(options?: { withDefaults?: boolean; addresses?: string }): void;
+  invite(options?: { withDefaults?: boolean; addresses?: string; externalTo?: string }): void;
   jumpToDate(room?: string): void;
   /** For administrators, also of a private room that they are not in. */
   manageMembers(room: string): void;

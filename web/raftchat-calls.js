@@ -100,8 +100,8 @@ export class Calls extends PlainCalls {
    * @param {string} name @param {string[] | null} users @param {{ owners?: string[] }} [options]
    */
   setGroup(name, users, { owners } = {}) {
-    const path = `team/groups/${part(name)}`;
-    return users || owners ? this.#call("PUT", path, { Users: users ?? undefined, Owners: owners }) : this.#call("DELETE", path);
+    if (!users && !owners) return this.#call("DELETE", `team/groups/${part(name)}`);
+    return this.#call("PUT", `team/groups/${part(name)}`, { Users: users ?? undefined, Owners: owners });
   }
 
   callService() {

@@ -107,7 +107,7 @@ class Handover {
       if (disables) await (purge ? chat.deleteUserMessages(user) : chat.disableUser(user));
     });
     if (settle !== this.#settle || (!isDone && this.#dialog.open)) return;
-    if (!isDone) notice(this.#form.text || this.#form.errors.user);
+    if (!isDone) notice(this.#form.text || Object.values(this.#form.errors).join(" "));
     settle(isDone);
     this.#dialog.close();
   }
