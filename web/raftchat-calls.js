@@ -95,6 +95,12 @@ export class Calls extends PlainCalls {
 
   // ---- groups, the team's emoji, and calls
 
+  /** The owners of each group, by its name. @returns {Promise<Record<string, string[]>>} */
+  async groupOwners() {
+    const groups = await this.#call("GET", "team/groups");
+    return Object.fromEntries(groups.map(({ Name, Owners = [] }) => [Name, Owners]));
+  }
+
   /**
    * Sets the people of a group, its owners, or both. With neither, it removes the group.
    * @param {string} name @param {string[] | null} users @param {{ owners?: string[] }} [options]

@@ -2,6 +2,7 @@
 
 import { goTo } from "../frame/parts.js";
 import { titleOf } from "../frame/rooms.js";
+import { ownsRoom } from "../state/room-settings.js";
 import { t, tn } from "../text/i18n.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
@@ -18,11 +19,11 @@ let asked;
 const form = new Form("merge-form", () => dialog.draw());
 const dialog = new Dialog({ name: "merge", aboutID: "merge-about", view });
 
-/** The rooms that may remain. Only the server knows who owns a public one. */
+/** The rooms that may remain. */
 function choices() {
   const { app: { store }, room } = asked;
   return [...store.rooms]
-    .filter(([name, { direct, archived, role }]) => name !== room && !direct && !archived && (role !== "member" || store.account?.Role === "admin"))
+    .filter(([name, { direct, archived }]) => name !== room && !direct && !archived && (ownsRoom(store, name) || store.account?.Role === "admin"))
     .map(([name, { role }]) => ({ name, title: titleOf(store, name), isPrivate: Boolean(role) }))
     .sort((a, b) => byName(a.title, b.title));
 }

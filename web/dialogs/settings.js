@@ -256,7 +256,7 @@ export class RoomSettings {
       ${listed && (curates || archived) && section(tc("heading: archiving a room", "Archive"), "archive",
         archived ? t("This room is archived. Nobody can write in it.") : t("Close the room, and keep its messages."),
         curates && button("archive", archived ? t("Unarchive room") : t("Archive room"), "", toggleArchive))}
-      ${listed && manages && section(t("Merge"), "merge", t("Bring its people and webhooks to another room, and archive it."),
+      ${listed && curates && section(t("Merge"), "merge", t("Bring its people and webhooks to another room, and archive it."),
         button("merge", t("Merge into…"), "", () => onDemand(this.#app, () => import("./merge.js"))(({ showMerge }) => showMerge(this.#app, this.room))))}
       ${explains && section(t("Delete this room"), "remove", may.keep || /* Translators: "It" is the room. */ t("An administrator can restore it for seven days."),
         manages && button("remove", t("Delete room"), "", () => this.delete(), "settings-remove-why"))}

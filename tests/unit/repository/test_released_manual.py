@@ -17,7 +17,7 @@ from raftchat.cli import main
 from tests.support.released import LATEST
 from tests.support.repository import ROOT
 
-WITHDRAWN = set()
+WITHDRAWN = {"raft-chat rights --rooms", "raft-chat rights --no-rooms"}
 """What was removed on purpose, as a failure names it. Each has an upgrade step in the changelog."""
 
 

@@ -7,6 +7,7 @@ and are left out.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import TYPE_CHECKING
@@ -18,8 +19,6 @@ from raftchat.chat.team.groups import Group
 from raftchat.chat.team.member_rights import is_full_member
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
-
     from raftchat.chat.state import ChatState
 
 TASKS_LISTED_MAX = 10_000

@@ -105,7 +105,7 @@ class HandoverNotices:
         by_id, former = state.accounts.by_id, state.accounts.by_id.get(account)
         if heir != ADMINISTRATORS:
             readers = [heir] if any(news[1:]) and not by_id[heir].disabled else []
-            return readers, partial(heir_text, former and former.name, news)
+            return readers, partial(heir_text, former.name if former else None, news)
         assert former is not None
         rooms = {key.decode(): each for key, each in rooms_held(state, account).items()}
         held = News(
