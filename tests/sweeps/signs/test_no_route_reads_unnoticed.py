@@ -31,11 +31,13 @@ from tests.support.server.sign_on import opened
 from tests.support.server.sockets import frames
 from tests.sweeps.signs.routes import ADDING_A_SERVER, HARMLESS, OPENING
 
-SECRET = re.compile(r"xqsecret\w*")
+SECRET = re.compile("xqsecret[a-z]*")
 FILE = b"xqsecretbytes"
 FILE_HASH = sha256(FILE).hexdigest()
 NOT_THEIRS = "not the password of anybody"
-NOT_SENT = {*ADDING_A_SERVER, "GET /openapi.json"}
+DOCUMENT = "GET /openapi.json"
+"""It is the same for everybody, and is declared only once its module is loaded."""
+NOT_SENT = {*ADDING_A_SERVER, DOCUMENT}
 
 
 class Scene(Company):
@@ -179,7 +181,8 @@ def secrets_for(scene, token):
 
 def test_each_route_is_in_exactly_one_list():
     listed = [*ADDING_A_SERVER, *OPENING, *HARMLESS]
-    assert set(listed) ^ {route.request for route, _ in declared_routes()} == set(), "classify these in routes.py"
+    declared = {route.request for route, _ in declared_routes()} - {DOCUMENT}
+    assert set(listed) ^ declared == set(), "classify these in routes.py"
     assert len(listed) == len(set(listed))
 
 
