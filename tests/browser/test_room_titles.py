@@ -90,7 +90,7 @@ def test_rooms_are_titled_archived_announced_and_found_by_keyboard(new_context: 
     page.keyboard.type("laun")
     expect(page.locator("#switcher-0")).to_have_attribute("aria-label", "Launch, archived")
     page.fill("#switcher-name", "hello tmp")
-    expect(page.locator("#switcher .result")).to_contain_text("in #Launch")
+    expect(page.locator("#switcher .result").first).to_contain_text("in #Launch")
     page.keyboard.press("Escape")
 
     ada("PUT", "/rooms/plans", Create=True)
