@@ -117,11 +117,11 @@ def test_accounts_are_listed_changed_disabled_and_their_logins_ended(new_context
     assert with_it.status_code == 200
 
     act(page, "Ada", "Disable")
-    answer(page, "Cancel")
+    page.locator("#handover-no").press("Enter")
     assert me(node, with_it.json()["Token"]) == 200
     act(page, "Ada", "Disable")
     expect(page.get_by_role("dialog").get_by_role("button", name="Cancel")).to_be_focused()
-    answer(page, "Disable")
+    page.locator("#handover-yes").press("Enter")
     expect(page.locator("#users-status")).to_have_text("Ada is disabled.")
     expect(ada).to_contain_text("Disabled")
     expect(ada.get_by_role("button")).to_be_focused()
@@ -210,7 +210,7 @@ def test_nothing_in_the_name_of_an_account_or_a_program_runs(new_context: NewCon
     expect(page.locator("#user-sessions-list .label")).to_have_text([ATTACKS[0]])
     page.keyboard.press("Escape")
     act(page, names[0], "Disable")
-    expect(page.locator("#confirm-question")).to_have_text(f"Disable {names[0]}?")
+    expect(page.locator("#handover-title")).to_have_text(f"Disable {names[0]}?")
     page.keyboard.press("Escape")
     assert page.evaluate("typeof attacked") == "undefined"
 

@@ -64,7 +64,7 @@ class Handover {
     [this.#user, this.#disables, this.#holdings, this.#previewed, this.#stopped] = [user, disables, holdings, "", grants?.notice];
     this.#form.reset();
     this.#field.set("");
-    this.#dialog.show("input[name=user], #handover-close");
+    this.#dialog.show(disables ? "#handover-no" : "input[name=user], #handover-no");
     const isDone = await new Promise((settle) => (this.#settle = settle));
     if (isDone) await grants?.after();
     return isDone;
@@ -155,7 +155,7 @@ class Handover {
           <small>${t("Use this for spam. It deletes their messages in all rooms, including those that their webhooks posted. This cannot be undone.")}</small></div>`}
         ${form.status()}
         <div class="buttons trailing">
-          <button type="button" @click=${() => this.#dialog.close()}>${t("Cancel")}</button>
+          <button id="handover-no" type="button" @click=${() => this.#dialog.close()}>${t("Cancel")}</button>
           ${(disables || hasAny) && html`<button class=${disables ? "danger" : "yes"} id="handover-yes" type="submit"
             aria-disabled=${form.busy}>${disables ? t("Disable") : t("Hand over")}</button>`}
         </div>`)}`;
