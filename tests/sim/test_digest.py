@@ -169,7 +169,17 @@ COMMANDS += (
 )
 COMMANDS += (bucket.Claim("https://s3.example.org/chat", "team", 0, "claim", "", 0, 1000).command(),)
 ONLY_ROWS = ["saved", "threads", "mail_threads"]
-STATELESS = ["additions", "clock", "restores", "time_corrections", "downloads", "file_texts", "signs", "migrations"]
+STATELESS = [
+    "additions",
+    "clock",
+    "restores",
+    "time_corrections",
+    "downloads",
+    "file_texts",
+    "signs",
+    "merging",
+    "migrations",
+]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
 
 
@@ -206,6 +216,8 @@ def full_state() -> ChatState:
     state.notes._of[b"kept"] = Note(3, 0, 0, 1000)
     state.moves.targets.add(b"kept")
     state.renames.last_id = 3
+    state.room_settings.touch(b"kept", 3)
+    state.aliases._add(b"kept", "Former")
     state.urgent.sent.append(Sent(1000, 10, "kept", (9,)))
     state.rung_alerts.load([(1, 1000)], state)
     state.due_notices.add(Topic.UPGRADE)
