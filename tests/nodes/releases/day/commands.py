@@ -54,7 +54,7 @@ def chat(day):
     day.run("cyd", "tail vault --no-follow")
     unread(day, "bob")
     run(day, "ada", "emoji add 'Night Train.png'", "emoji list", "emoji remove night-train")
-    run(day, "ada", "previews", f"previews --allow {day.program.url}", "rights", "rights --rooms --no-invites")
+    run(day, "ada", "previews", f"previews --allow {day.program.url}", "rights", "rights --no-invites")
     run(day, "ada", "assistants", "assistants --no-oauth")
 
 

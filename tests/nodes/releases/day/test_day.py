@@ -35,7 +35,13 @@ _GRANTS = "ada: raft-chat user grants --json → stdout[*] StoppedBy[0]"
 _SCHEMAS = "guest: GET /openapi.json → body components schemas"
 _EXPOSED = "Link, Location, Retry-After, X-Raft-Index, X-Layout, X-Link-Preview"
 _NO_ROOM = 'There is no room of this name, or it is private and you are not in it.", is "*`raft-chat room create NAME`*'
+_OWNERS = "Owners of public rooms replace the members' right `Rooms`."
 DIFFERENCES = {
+    "*rights → body Rooms: was *, is (nothing)": _OWNERS,
+    "* MemberRights Rooms: was *, is (nothing)": _OWNERS,
+    "guest: GET /openapi.json → body components schemas *Rights* properties Rooms: was *, is (nothing)": _OWNERS,
+    'ada: raft-chat rights* → stdout line*: was "Members may not retitle and archive *': _OWNERS,
+    "guest: GET /openapi.json → body components schemas GroupUsers required: *": "A group's owners can change alone.",
     "* FeatureLevel: was 6, is 7": _LEVEL,
     'ada: raft-chat * → stdout line[0]: was "node 1 leads*level 6", is "node 1 leads*level 7"': _LEVEL,
     "ada: DELETE /rooms/hall?dryrun=true → body detail: *Did you mean dry_run?*": "It names the nearest parameter.",
