@@ -38,6 +38,7 @@ _NO_ROOM = 'There is no room of this name, or it is private and you are not in i
 _OWNERS = "Owners of public rooms replace the members' right `Rooms`."
 DIFFERENCES = {
     "*rights → body Rooms: was *, is (nothing)": _OWNERS,
+    "the audit log as CSV →*,set group,*Owners*": "A group's creator is its first owner.",
     "* MemberRights Rooms: was *, is (nothing)": _OWNERS,
     "guest: GET /openapi.json → body components schemas *Rights* properties Rooms: was *, is (nothing)": _OWNERS,
     'ada: raft-chat rights* → stdout line*: was "Members may not retitle and archive *': _OWNERS,
