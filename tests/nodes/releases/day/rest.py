@@ -287,7 +287,7 @@ def choose_what_is_kept(day):
 
 def use_tokens(day):
     day.tokens["script"] = day.ask("bob", "POST /me/tokens", Label="script", Rooms=["hall"], ExpiresIn="1h")["Token"]
-    day.tokens["reader"] = day.ask("ada", "POST /users/cyd/tokens", ReadOnly=True)["Token"]
+    day.tokens["reader"] = day.ask("cyd", "POST /me/tokens", ReadOnly=True)["Token"]
     day.ask("script", "POST /rooms/hall", Message="from a script")
     day.refuse("script", "GET /rooms/lobby")
     day.refuse("reader", "POST /rooms/hall", Message="only reading")
@@ -296,9 +296,6 @@ def use_tokens(day):
         spare = day.ask("eve", "POST /me/tokens", Label="spare")["ID"]
         day.read(who, f"{path}/sessions")
         day.ask(who, f"DELETE {path}/sessions/{spare}")
-    granted = day.ask("ada", "POST /users/eve/tokens", Label="granted")["ID"]
-    day.read("ada", "/users/bob/grants", "/me/grants")
-    day.ask("ada", f"DELETE /team/grants/token-{granted}")
     page = {"Cookie": f"raftchat={day.tokens['bob']}", "Origin": day.url}
     day.ask("guest", "POST /me/renew", headers=page)
     day.ask("guest", "POST /me/page-token", headers=page, varies="ExpiresAt")
@@ -400,6 +397,10 @@ def add_second_factors(day):
 
 
 def see_somebody_off(day):
+    # Only main alerts eve to this token. Any earlier, that would create the account raft-chat, and reorder IDs.
+    granted = day.ask("ada", "POST /users/eve/tokens", Label="granted")["ID"]
+    day.read("ada", "/users/bob/grants", "/me/grants")
+    day.ask("ada", f"DELETE /team/grants/token-{granted}")
     code = code_in(day.ask("ada", "POST /users/eve/reset-link", Address=day.url)["URL"])
     day.ask("guest", "POST /login/reset/check", Code=code)
     day.tokens["eve"] = day.ask("guest", "POST /login/reset", Code=code, Password="a second password")["Token"]

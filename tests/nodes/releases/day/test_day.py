@@ -36,7 +36,17 @@ _SCHEMAS = "guest: GET /openapi.json → body components schemas"
 _EXPOSED = "Link, Location, Retry-After, X-Raft-Index, X-Layout, X-Link-Preview"
 _NO_ROOM = 'There is no room of this name, or it is private and you are not in it.", is "*`raft-chat room create NAME`*'
 _OWNERS = "Owners of public rooms replace the members' right `Rooms`."
+_ALIASES = "A room's titles lead to it, as a channel's previous names do at Slack."
 DIFFERENCES = {
+    '*: Slack\'s *conversations* → body channel* previous_names[0] of 0, now of 1: was (nothing), is "the-*"': _ALIASES,
+    'ada: raft-chat calls set * → stderr line[0]: was "* Team settings › Calls.", is "* Team settings › Features."': (
+        "Calls are a section of the page Features."
+    ),
+    'the export →[0] ReservedNames[*] of 1, now of 2: *, is {"Room": "dm-*", "Kind": "direct", "DeletedMembers": 1}': (
+        "An administrator's password, reset link and token for dan send him alerts, in a direct room with raft-chat."
+    ),
+    'the export →[7] Creator: was "ada", is (nothing)': _OWNERS,
+    'the export →[9] Creator: was "ada", is (nothing)': _OWNERS,
     "*rights → body Rooms: was *, is (nothing)": _OWNERS,
     "the audit log as CSV →*,set group,*Owners*": "A group's creator is its first owner.",
     "* MemberRights Rooms: was *, is (nothing)": _OWNERS,
@@ -71,6 +81,7 @@ DIFFERENCES = {
     "* Bytes: was 5904, is 5992": _STORED,
     'ada: raft-chat room list → stdout line[5]: was "* 5.8 KiB * hall *", is "* 5.9 KiB * hall *"': _STORED,
     f'{_GRANTS} of 0, now of 1: was (nothing), is "reset"': _RESET,
+    'ada: GET /me/grants → body[1] StoppedBy[0] of 0, now of 1: was (nothing), is "reset"': _RESET,
     f'{_GRANTS} of 2, now of 3: was "disable", is "reset"': _RESET,
     '*clerk: * was "*, or the bot is disabled. *", is "*, or the bot is disabled or suspended. *"': _RESET,
     f'{_MCP_POST} was "room_not_found: {_NO_ROOM}': _CREATING,
