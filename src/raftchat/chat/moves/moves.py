@@ -218,7 +218,7 @@ class Moves(TablePart):
         except ValueError, KeyError:
             return None  # No version halts at a malformed post.
         order = next((each for each in self.orders.values() if next(self.left_of(state, each), None) == id), None)
-        if order is None or order.target != post.key:
+        if order is None or order.target != post.key or is_paused(state, order):
             return None
         if not _holds(state, order):
             self._end([order])
@@ -313,14 +313,21 @@ class Moves(TablePart):
         return "perhaps where the old links of some moved messages lead" if has_lost else ""
 
 
+def is_paused(state: ChatState, order: Order) -> bool:
+    """Whether an order has begun, and waits for one of its rooms to come back from the trash."""
+    return bool(order.done or not order.by) and (order.key in state.trash.rooms or order.target in state.trash.rooms)
+
+
 def _holds(state: ChatState, order: Order) -> bool:
     """Whether an order can go on. Once it has begun, the mover's rights no longer count, or it would split a thread."""
-    if order.key in state.trash.rooms or order.target in state.trash.rooms or not state.is_listed(order.target):
+    if not state.is_listed(order.target):
         return False
     if order.thread and ((room := state.room(order.target)) is None or order.thread < room.floor):
         return False
     if order.done or not order.by:
         return True
+    if order.key in state.trash.rooms or order.target in state.trash.rooms:
+        return False
     mover = state.accounts.by_id.get(order.by)
     may_read = state.may_read(order.by, order.key) and state.may_read(order.by, order.target)
     return mover is not None and not mover.disabled and may_read and not state.room_settings.is_archived(order.target)

@@ -11,6 +11,7 @@ import orjson
 from raftchat.chat.conversation.store import Changed, Conversation, Reacted
 from raftchat.chat.tasks.rendering import with_new_task
 from raftchat.server.core.services.applying.applied import Slice
+from raftchat.server.core.services.fanout.edited_frames import end_of_move_deletion
 from raftchat.server.core.services.fanout.hub import FloorOf, FrameSource, Guard
 
 _LOOK_AHEAD = 4096
@@ -57,17 +58,26 @@ class ConversationFrames:
         self, first_index: int, last_index: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None = None
     ) -> list[tuple[bytes, bytes]]:
         found: list[tuple[bytes, bytes]] = []
+        before_changes = 0  # How many of them precede the changes of the entry `first_index`.
+
+        def add_up_to(index: int) -> None:
+            own = self._source.frames(first_index, index, names, floor_of)
+            # A move's deletion has the same index as its entry's changes. After them, it would look like a repeat.
+            if before_changes < len(found) and own and own[0][1].endswith(end_of_move_deletion(first_index)):
+                found.insert(before_changes, own.pop(0))
+            found.extend(own)
+
         for changed in self._changes:
             key = changed.key
             if (names is not None and key not in names) or (floor_of is not None and floor_of(key) is None):
                 continue
             if first_index < changed.entry:
-                found += self._source.frames(first_index, changed.entry - 1, names, floor_of)
-                first_index = changed.entry
+                add_up_to(changed.entry - 1)
+                first_index, before_changes = changed.entry, len(found)
             if changed.id == changed.entry == first_index <= last_index:  # Its room has opened a task for it.
                 own = self._source.frames(changed.id, changed.id, names, floor_of)
                 found += [(key, with_new_task(frame)) for key, frame in own]
-                first_index = changed.id + 1
+                first_index, before_changes = changed.id + 1, len(found)
                 continue
             message = None
             with self._guard(key):
@@ -75,7 +85,7 @@ class ConversationFrames:
             if message is not None:
                 found.append((key, changed_frame(key, message, changed.position)))
         if first_index <= last_index:
-            found += self._source.frames(first_index, last_index, names, floor_of)
+            add_up_to(last_index)
         return found
 
 

@@ -101,7 +101,7 @@ class EditedFrames:
         """Return both frames of a copy's entry. The first has the index before it, so no resume skips the second."""
         found = []
         if (name := _name_of(moved.key, names, floor_of)) is not None:
-            deletion = b'{"RoomName":%b,"Deleted":{"ID":%d,"Moved":true},"Index":%d}' % (name, old_id, moved.copy - 1)
+            deletion = b'{"RoomName":%b,"Deleted":{"ID":%d,%b' % (name, old_id, end_of_move_deletion(moved.copy))
             found.append((moved.key, deletion))
         if (name := _name_of(moved.target, names, floor_of)) is not None:
             with self._guard(moved.target):
@@ -118,6 +118,11 @@ class EditedFrames:
         (edit,) = self._reader.entries(edit_index, edit_index)
         amends = orjson.loads(edit.value).get("Amends", 0) if b'"Amends":' in edit.value else 0
         return b"Edited" if not amends or amends > max(message_id, self._heard_until) else b"Changed"
+
+
+def end_of_move_deletion(copy: int) -> bytes:
+    """Return the bytes that end the `Deleted` frame of this copy's original, and no other frame."""
+    return b'"Moved":true},"Index":%d}' % (copy - 1)
 
 
 def _name_of(key: bytes, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None) -> bytes | None:
