@@ -99,7 +99,7 @@ def set_settings(
 @click.argument("name")
 @click.argument("title")
 def free_title(url: str, name: str, title: str) -> None:
-    """Free a former TITLE of the room NAME, so that another room can have it.
+    """Free a former TITLE of the room NAME for other rooms.
 
     Links and programs that use the title no longer reach this room.
     """
@@ -115,7 +115,10 @@ def free_title(url: str, name: str, title: str) -> None:
 @click.option("--dry-run", is_flag=True, help="Only count, and change nothing.")
 @click.option("--show-to-more", is_flag=True, help="Merge although more people would read something private.")
 def merge(url: str, name: str, into: str, dry_run: bool, show_to_more: bool) -> None:
-    """Bring the people and hooks of the room NAME to the room INTO, and archive NAME with its messages."""
+    """Merge the room NAME into the room INTO.
+
+    Its people and hooks go there. NAME is archived with its messages.
+    """
     path = f"{_path(name)}/merge{'?dry_run=true' if dry_run else ''}"
     with api.exit_on_error(), lookalikes.hints(url, room=name):
         answer = api.send(url, path, "POST", {"Into": into, "ShowToMore": show_to_more})
@@ -196,7 +199,7 @@ def public(url: str, name: str) -> None:
 @click.argument("name")
 @api.json_array_option
 def members(url: str, name: str, as_json: bool) -> None:
-    """List the members of the private room NAME, or the owners of a public one."""
+    """List a private room's members, or a public one's owners."""
     with api.exit_on_error():
         found = _members(url, name)
     if as_json:

@@ -11,7 +11,7 @@ ABOUT_ACCOUNT = re.compile(
     r"(register|role|move sign-on from) .+|password|disable( at end of access| by sign-on)?"
     r"|enable( by sign-on)?|delete( messages)?|session|revoke|change profile|remove avatar|(un)?link sign-on"
     r"|(create|mail|revoke|log in by) reset link|remove second factors|guess codes|remove mail address"
-    r"|get reset link by mail|rename account"
+    r"|get reset link by mail|rename account|hand over"
 )
 """The actions whose `of` is an account. That of any other may be a room or a group with the same name."""
 _BY_THE_ACCOUNT = ("register by invite", "log in by reset link")

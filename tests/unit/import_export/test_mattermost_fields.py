@@ -169,7 +169,6 @@ def test_report_counts_each_field_that_is_not_imported(tmp_path):
         {"type": "playbook"},
     ]
     assert dict(Outcome(tmp_path, bulk(tmp_path, *export)).made.losses) == {
-        "administrator of a public channel: only private rooms have owners": 1,
         "field channel.banner": 1,
         "field post.priority": 2,
         "field post.props.poll_id": 1,

@@ -13,6 +13,7 @@ from raftchat.chat.accounts.accounts import AccountChanged
 from raftchat.chat.audit.audit import Audited
 from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.rooms.access import AccessChanged
+from raftchat.chat.rooms.lines import LineWritten
 from raftchat.chat.rooms.topics import TopicChanged, set_topic
 from raftchat.chat.state import ChatState
 from raftchat.server.core.services.applying.applied import Slice, Stage
@@ -80,6 +81,7 @@ def test_a_journal_holds_events_only_if_it_is_on_and_none_for_plain_posts(team: 
         team.worker.call(lambda: apply.advance(state, reader, state.applied_index + 1, team.state.applied_index))
         return set(map(type, state.journal.take()))
 
-    assert events() == ({AccessChanged, AccountChanged, Audited, LevelRaised, TopicChanged} if is_on else set())
+    of_the_past = {AccessChanged, AccountChanged, Audited, LevelRaised, LineWritten, TopicChanged}
+    assert events() == (of_the_past if is_on else set())
     team.say("hall", "plain")
     assert not events()

@@ -153,7 +153,7 @@ def test_only_who_may_post_there_clicks(desk: Desk) -> None:
     office.take_out("robot")
     assert refusal(private, office.zoe) == "bot_offline"
     office.ask("PUT", "/rooms/hall/settings", office.admin, {"Announcements": True})
-    assert refusal(public, office.zoe) == "announcements_only"
+    assert refusal(public, office.bob) == "announcements_only"
     office.ask("PUT", "/rooms/hall/settings", office.admin, {"Announcements": False, "Archived": True})
     assert refusal(public, office.admin) == "room_archived"
     office.ask("PUT", "/rooms/hall/settings", office.admin, {"Archived": False})
