@@ -36,7 +36,7 @@ export function mountGroup({ store, find }, group) {
   for (const use of ["wheel", "pointerdown", "keydown", "input"]) sheet.addEventListener(use, () => (held = ""), { passive: true });
 
   let { shown } = store;
-  store.on("page", () => {
+  const draw = () => {
     const entries = shownEntries(store).filter((entry) => entry.group === group);
     const link = (/** @type {Entry} */ { name, title }) => html`<a href="#//${name}" @click=${() => hold(name)}>${title}</a>`;
     render(entries.length > 0 && navigationView(store), side);
@@ -45,5 +45,7 @@ export function mountGroup({ store, find }, group) {
     ({ shown } = store);
     sheet.hidden = !entries.length;
     scroll();
-  });
+  };
+  // The rights of members decide which pages the navigation lists.
+  for (const topic of ["page", "member-rights"]) store.on(topic, draw);
 }
