@@ -17,7 +17,8 @@ from tests.support.nodes.people import register
 TOO_WIDE = """[...document.querySelectorAll("html, .sheet, .panel")]
   .filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.id)"""
 NAME_GAP = """(row) => row.querySelector("bdi").getBoundingClientRect().left
-  - row.querySelector(".avatar").getBoundingClientRect().right"""
+  - Math.max(...[...row.querySelectorAll(".tick, .avatar")].map((each) => each.getBoundingClientRect().right))"""
+"""The space between a name and the picture before it. A narrow table has the checkbox there instead."""
 
 SETTINGS = {
     "profile": "#profile-facts",
