@@ -29,7 +29,7 @@ REMOVED = {
     *("deletedword", "editedword", "draftword", "roomword", "roomtopic", "roomfile", "roombytes", "deletedfirst"),
     *("expiredword", "deletedexpired", "oldtopic", "deletedfile", "deletedbytes", "tokenlabel", "hookname", "🦓"),
     *("uploadname", "uploadbytes", "oldstatus", "leavername", "scheduledword", "noteword"),
-    *("oldroomnote", "doomednote"),
+    *("oldroomnote", "doomednote", "movedword", "movedfile", "movedbytes"),
 }
 
 
@@ -90,11 +90,14 @@ def store_and_remove(cluster: Cluster) -> None:
     upload = httpx2.post(url, content=b"uploadbytes", headers=headers, timeout=30, verify=NO_TLS).raise_for_status()
     deleted.append(say("general", "a file", Files=[upload.json()["File"]["Hash"]]))
     edited = say("general", "editedword")
+    moved = [say("general", "movedword"), attach("general", "moved")]
     do("PATCH", edited, {"Message": "draftword"})
     fill()
     for node in cluster:
         wait_for("all markers are stored", lambda node=node: markers_in(node.data_dir) >= REMOVED, 60, 0.5)
 
+    copies = [do("POST", f"{path}/move", {"Room": "filler"}).json()["ID"] for path in moved]
+    deleted += [f"/rooms/filler/messages/{id}" for id in copies]
     for path in (*deleted, f"{kept}/reactions/{quote('🦓')}", f"/rooms/general/hooks/{hook}", "/users/yan"):
         do("DELETE", path)
     do("DELETE", f"/me/scheduled/{scheduled}")
