@@ -40,11 +40,11 @@ export function mountJoined(app) {
   const change = async (call, done) => (await list.run(call, done)) && load();
   /** @param {string} user @param {boolean} owner */
   const setOwner = async (user, owner) => {
-    const names = { user: shownName(user), room: roomLabel(store, room) };
+    const name = shownName(user);
     const explain = t("Only another owner or an administrator can make you an owner again.");
     const stepsDown = !owner && user === store.name && !isAdmin();
-    if (stepsDown && !(await app.ask(t("Stop being an owner of {room}?", names), { explain, yes: t("Remove as owner"), danger: true }))) return;
-    change(() => chat.addMember({ room, user, owner }), owner ? t("{user} is now an owner.", names) : t("{user} is no longer an owner.", names));
+    if (stepsDown && !(await app.ask(t("Stop being an owner of {room}?", { room: roomLabel(store, room) }), { explain, yes: t("Remove as owner"), danger: true }))) return;
+    change(() => chat.addMember({ room, user, owner }), owner ? t("{user} is now an owner.", { user: name }) : t("{user} is no longer an owner.", { user: name }));
   };
   const actions = (/** @type {string} */ user) => {
     const [person, isOwner] = [people.get(user), owners.has(user)];

@@ -9,7 +9,7 @@ import { blocksOf, OWN_SITE, PAGES } from "./guide.js";
 /** @param {string} page */
 async function load(page) {
   const response = await fetch(new URL(`web/guide/${page}.md`, document.baseURI));
-  if (!response.ok) throw new Error(`${page}.md: ${response.status}`);
+  if (!response.ok) throw new Error(/* untranslated */ `${page}.md: ${response.status}`);
   return blocksOf(page, await response.text());
 }
 

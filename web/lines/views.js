@@ -32,7 +32,7 @@ export function mountViews(app, place) {
 
   /** @param {string} room @param {Line} line */
   function one(room, line) {
-    const [kind, content] = [isAlarming(line) ? "room-line alarming" : "room-line", lineView(line, roomText(store, room, line))];
+    const [kind, content] = [isAlarming(line) ? /* untranslated */ "room-line alarming" : "room-line", lineView(line, roomText(store, room, line))];
     if ((line.Users?.length ?? 0) <= NAMES_MAX) return html`<p class=${kind}>${content}</p>`;
     return html`<details><summary class=${kind}>${content}</summary><p class="room-line-names">${namesText(line.Users ?? [], Infinity)}</p></details>`;
   }

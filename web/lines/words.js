@@ -39,44 +39,44 @@ const targetOf = (store, { Target, TargetID }) =>
 /** @param {Store} store @param {string} here @param {Line} line */
 export function roomText(store, here, line) {
   const { Kind, AsAdmin, By, Users = [], Count = 0, Target } = line;
-  const [values, room] = [{ name: actorOf(line), names: namesText(Users) }, targetOf(store, line)];
+  const [name, names, room] = [actorOf(line), namesText(Users), targetOf(store, line)];
   switch (Kind) {
-    case "entered": return t("{name} entered this room as an administrator.", values);
-    case "added": return AsAdmin && By ? t("{name} added {names}, as an administrator.", values) : t("{name} added {names}.", values);
-    case "left": return t("{name} left.", values);
-    case "removed": return t("{name} removed {names}.", values);
-    case "invited": return t("{name} brought in {names} with an invite.", values);
-    case "made_private": return t("{name} made this room private.", values);
-    case "made_public": return t("{name} made this room public.", values);
-    case "restored": return t("{name} restored this room from the trash.", values);
-    case "hook": return t("{name} added a webhook that sends messages from here to another server.", values);
-    case "token": return t("{name} made a token that can read here as {names}.", values);
-    case "password": return t("{name} set the password of {names}.", values);
-    case "reset": return AsAdmin ? t("{name} made a reset link for {names}, which was used.", values) : t("The password of {names} was reset by mail.", values);
-    case "bot": return t("{name} changed the tokens or addresses of the bot {names}.", values);
+    case "entered": return t("{name} entered this room as an administrator.", { name });
+    case "added": return AsAdmin && By ? t("{name} added {names}, as an administrator.", { name, names }) : t("{name} added {names}.", { name, names });
+    case "left": return t("{name} left.", { name });
+    case "removed": return t("{name} removed {names}.", { name, names });
+    case "invited": return t("{name} brought in {names} with an invite.", { name, names });
+    case "made_private": return t("{name} made this room private.", { name });
+    case "made_public": return t("{name} made this room public.", { name });
+    case "restored": return t("{name} restored this room from the trash.", { name });
+    case "hook": return t("{name} added a webhook that sends messages from here to another server.", { name });
+    case "token": return t("{name} made a token that can read here as {names}.", { name, names });
+    case "password": return t("{name} set the password of {names}.", { name, names });
+    case "reset": return AsAdmin ? t("{name} made a reset link for {names}, which was used.", { name, names }) : t("The password of {names} was reset by mail.", { names });
+    case "bot": return t("{name} changed the tokens or addresses of the bot {names}.", { name, names });
     case "merged": return room ? tx("This room was merged into {room}.", { room }) : t("This room was merged into another one.");
     case "moved":
       if (Target === here) {
         const link = (/** @type {unknown} */ content) => html`<a href=${permalink(here, line.TargetID)}>${content}</a>`;
-        return txn("{name} moved {count} message <link>within this room</link>.", "{name} moved {count} messages <link>within this room</link>.", Count, { ...values, link });
+        return txn("{name} moved {count} message <link>within this room</link>.", "{name} moved {count} messages <link>within this room</link>.", Count, { name, link });
       }
-      if (room) return txn("{name} moved {count} message to {room}.", "{name} moved {count} messages to {room}.", Count, { ...values, room });
-      return tn("{name} moved {count} message to another room.", "{name} moved {count} messages to another room.", Count, values);
-    default: return t("{name} changed something here that this page does not know. Reload it.", values);
+      if (room) return txn("{name} moved {count} message to {room}.", "{name} moved {count} messages to {room}.", Count, { name, room });
+      return tn("{name} moved {count} message to another room.", "{name} moved {count} messages to another room.", Count, { name });
+    default: return t("{name} changed something here that this page does not know. Reload it.", { name });
   }
 }
 
 /** @param {Store} store @param {Line} line */
 export function ownText(store, line) {
-  const [values, room] = [{ name: actorOf(line) }, targetOf(store, line)];
+  const [name, room] = [actorOf(line), targetOf(store, line)];
   switch (line.Kind) {
     case "entered":
-      return room ? tx("{name} entered your private room {room} as an administrator.", { ...values, room }) : t("{name} entered a private room of yours as an administrator.", values);
-    case "token": return t("{name} made a token that can read as you.", values);
-    case "password": return t("{name} set your password.", values);
-    case "reset_link": return t("{name} made a reset link for your account.", values);
-    case "reset": return line.AsAdmin ? t("{name} made a reset link for your account, which was used.", values) : t("Your password was reset by mail.");
-    case "mail_server": return t("{name} chose the team’s mail server. It sees the missed messages that it mails.", values);
+      return room ? tx("{name} entered your private room {room} as an administrator.", { name, room }) : t("{name} entered a private room of yours as an administrator.", { name });
+    case "token": return t("{name} made a token that can read as you.", { name });
+    case "password": return t("{name} set your password.", { name });
+    case "reset_link": return t("{name} made a reset link for your account.", { name });
+    case "reset": return line.AsAdmin ? t("{name} made a reset link for your account, which was used.", { name }) : t("Your password was reset by mail.");
+    case "mail_server": return t("{name} chose the team’s mail server. It sees the missed messages that it mails.", { name });
     default: return roomText(store, "", line);
   }
 }

@@ -55,7 +55,7 @@ export class UsagePage {
       <table class="usage" aria-labelledby="usage-title" ?hidden=${!months.length}>
         <thead><tr><th scope="col">${t("Month")}</th><th scope="col">${t("Active people")}</th><th scope="col">${t("Messages")}</th></tr></thead>
         <tbody id="usage">${months.map((month) => html`<tr>
-          <th scope="row">${monthNames.format(new Date(`${month.Month}-01`))}</th>${cell(month, "ActivePeople")}${cell(month, "Messages")}
+          <th scope="row">${monthNames.format(new Date(`${month.Month}-01`))}</th>${cell(month, "ActivePeople")}${cell(month, /* untranslated */ "Messages")}
         </tr>`)}</tbody>
       </table>`;
   }

@@ -14,7 +14,7 @@ from raftchat.common.units import format_size
 from raftchat.languages.catalog import Catalog
 from raftchat.transcript.files import Files
 from raftchat.transcript.markdown import EMOJI_CODE, Markdown, as_html, emoji_html, link_html
-from raftchat.transcript.names import Names, isolated_html, sentence_html
+from raftchat.transcript.names import Names, Slot, isolated_html, sentence_html
 from raftchat.transcript.selection import History, Post
 
 _SHORT_CHARACTERS = 2000
@@ -39,7 +39,9 @@ class Messages:
         parts = [self._header(post, day)]
         if answered:
             name, time = isolated_html(answered.user), self._names.time_html(answered.time_ms, on_day=day)
-            quoted = sentence_html(self._words.t("In reply to {name}, {time}"), name=name, time=time)
+            quoted = sentence_html(
+                self._words.t("In reply to {name}, {time}", name=Slot("name"), time=Slot("time")), name=name, time=time
+            )
             parts.append(f'<div class="quiet">{quoted}</div>')
         poll, reactions = poll_in(post), {each["Emoji"]: each["Users"] for each in post.get("Reactions", ())}
         if poll:
@@ -92,13 +94,13 @@ class Messages:
             done.append(as_html(state) + (f" · {isolated_html(task['Assignee'])}" if "Assignee" in task else ""))
         if "Moved" in post:
             time = self._names.time_html(self._history.dated_ms(id, post["PostedAt"]), on_day=day)
-            done.append(sentence_html(words.t("moved here {time}"), time=time))
+            done.append(sentence_html(words.t("moved here {time}", time=Slot("time")), time=time))
         if "EditedAt" in post:
             change = self._state.changes.of(id)
             time = self._names.time_html(
                 self._history.dated_ms(change.entry if change else id, post["EditedAt"]), on_day=day
             )
-            done.append(sentence_html(words.t("edited {time}"), time=time))
+            done.append(sentence_html(words.t("edited {time}", time=Slot("time")), time=time))
         return done
 
     def _poll(self, poll: Poll, reactions: dict[str, list[str]]) -> str:

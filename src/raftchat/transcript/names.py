@@ -85,6 +85,15 @@ def isolated_html(text: str) -> str:
     return f"<bdi>{as_html(text)}</bdi>"
 
 
+class Slot(NamedTuple):
+    """A value that leaves its placeholder in a translated sentence, for `sentence_html` to fill."""
+
+    name: str
+
+    def __str__(self) -> str:
+        return f"{{{self.name}}}"
+
+
 def sentence_html(sentence: str, **values: str) -> str:
     """Return a translated sentence whose placeholders are still in it, with these pieces of HTML in their places."""
     return re.sub(PLACEHOLDER, lambda found: values.get(found[1], found[0]), as_html(sentence))

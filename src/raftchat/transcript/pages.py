@@ -9,7 +9,7 @@ from raftchat.chat.state import ChatState
 from raftchat.languages.catalog import sentences
 from raftchat.transcript.files import Files
 from raftchat.transcript.markdown import as_html
-from raftchat.transcript.names import Audience, Names, isolated_html, sentence_html
+from raftchat.transcript.names import Audience, Names, Slot, isolated_html, sentence_html
 from raftchat.transcript.period import ALWAYS
 from raftchat.transcript.selection import Choice
 from raftchat.transcript.style import STYLE
@@ -68,14 +68,18 @@ class Pages:
         """Return the top of a room's page. `number`: of the page, if the room has several."""
         words, room = self._words, isolated_html(self._names.room(key))
         facts = [as_html(self._kind(key, is_whole=is_whole))]
-        facts.append(sentence_html(words.t("Time zone: {zone}"), zone=isolated_html(str(self._zone))))
+        facts.append(
+            sentence_html(words.t("Time zone: {zone}", zone=Slot("zone")), zone=isolated_html(str(self._zone)))
+        )
         facts += [as_html(words.t("Page {number}", number=number))] * bool(number)
-        title = sentence_html(words.t("Thread in {room}"), room=room) if self._choice.thread else room
+        title = (
+            sentence_html(words.t("Thread in {room}", room=Slot("room")), room=room) if self._choice.thread else room
+        )
         return f'<h1>{title}</h1><div class="quiet">{" · ".join(facts)}</div>\n'
 
     def _kind(self, key: bytes, *, is_whole: bool) -> str:
         kind = self._names.kind_of_room(key)
-        return kind if is_whole or self._choice.thread else f"{kind} · {self._words.t('only some threads')}"
+        return kind if is_whole or self._choice.thread else " · ".join((kind, self._words.t("only some threads")))
 
     def links(self, previous: str, following: str, index: str) -> str:
         words = self._words
@@ -123,7 +127,7 @@ class Pages:
             return ", ".join(isolated_html(self._names.room(key)) for key in self._choice.keys)
         if scope.read_by:
             name = isolated_html(self._names.person(scope.read_by))
-            return sentence_html(words.t("All that {name} may read"), name=name)
+            return sentence_html(words.t("All that {name} may read", name=Slot("name")), name=name)
         return as_html(words.t("Public, private and direct") if scope.read_by is None else words.t("All public ones"))
 
     def _period(self) -> str:
@@ -131,12 +135,12 @@ class Pages:
         if from_ms is None and until_ms is None:
             return as_html(words.t("The whole history"))
         if until_ms is None:
-            text = words.t("From {first}")
+            text = words.t("From {first}", first=Slot("first"))
         else:
             text = (
-                words.t("Up to and including {last}")
+                words.t("Up to and including {last}", last=Slot("last"))
                 if from_ms is None
-                else words.t("From {first} up to and including {last}")
+                else words.t("From {first} up to and including {last}", first=Slot("first"), last=Slot("last"))
             )
         first, last = self._names.time(from_ms or 0), self._names.time((until_ms or 1) - 1)
         ends = {"first": first.removesuffix(" 00:00"), "last": last.removesuffix(" 23:59")}
@@ -146,14 +150,16 @@ class Pages:
         """Return the first page of a transcript that has several rooms, or none."""
         words, people = self._words, self._names.people(person.id for person in self._choice.people)
         title = words.t("Conversations of {names}", names=people) if people else words.t("Conversations")
+        counts = [words.tn("{count} message", "{count} messages", room.messages) for room in rooms]
         rows = "".join(
             f'<li><a href="{room.pages[0].path}">{isolated_html(self._names.room(room.key))}</a> <small>'
             f"{as_html(self._kind(room.key, is_whole=room.is_whole))} · "
-            f"{as_html(words.tn('{count} message', '{count} messages', room.messages))}</small>"
+            f"{as_html(count)}</small>"
             f"{self.page_list(room.pages)}</li>\n"
-            for room in rooms
+            for room, count in zip(rooms, counts, strict=True)
         )
-        body = f'<ul class="rooms">{rows}</ul>' if rows else f"<p>{as_html(words.t('No messages match.'))}</p>"
+        nothing = words.t("No messages match.")
+        body = f'<ul class="rooms">{rows}</ul>' if rows else f"<p>{as_html(nothing)}</p>"
         return self.document(title, f"<h1>{as_html(title)}</h1>{about}{body}")
 
     def page_list(self, pages: Sequence[Page]) -> str:

@@ -128,7 +128,8 @@ class _RoomPages:
         """Add the room's note, if it was last changed in the period. Its earlier texts are not kept."""
         notes, key = self._transcript.history.state.notes, self._room.key
         if self._room.is_whole and (note := notes.get(key)) and note.changed_ms in self._transcript.choice.period.times:
-            heading = f"{as_html(self._words.t('Room note'))} <small>{self._names.time_html(note.changed_ms)}</small>"
+            title = self._words.t("Room note")
+            heading = f"{as_html(title)} <small>{self._names.time_html(note.changed_ms)}</small>"
             self._parts.append(f'<div class="note"><h2>{heading}</h2>{await messages.text_html(notes.text(key))}</div>')
 
     async def _add_lines(self, until_ms: int | None) -> None:
