@@ -36,6 +36,6 @@ export function followMoves(app) {
   }
 
   chat.on("deleted", (room, id, isMoved) => isMoved && followThread(room, id));
-  store.on("missing", (/** @type {{ room: string, id: number, isThread: boolean }} */ { room, id, isThread }) =>
+  store.on("not-found", (/** @type {{ room: string, id: number, isThread: boolean }} */ { room, id, isThread }) =>
     (isThread ? followThread : followLink)(room, id));
 }

@@ -167,12 +167,12 @@ export class History {
     }
   }
 
-  // The topic "missing" names a linked message, or a thread's first, that is not there. It may have been moved.
+  // The topic "not-found" names a linked message, or a thread's first, that is not there. It may have been moved.
   #reportMissing(room, target) {
     const { thread, window } = this.#timeline;
     const id = thread || target;
     const found = window.find(id);
-    if (id && (found ? found.Gone : !(thread && window.hasOlder))) this.#store.changed("missing", { room, id, isThread: Boolean(thread) });
+    if (id && (found ? found.Gone : !(thread && window.hasOlder))) this.#store.changed("not-found", { room, id, isThread: Boolean(thread) });
   }
 
   // Shows what the cache has of the room that is being loaded. The load stays wanted, so nothing counts as read.
