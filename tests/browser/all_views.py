@@ -413,6 +413,8 @@ def bots(walker: Walker, team: Team) -> None:
 
 def as_newcomer(walker: Walker, team: Team) -> None:
     register(team.node, user := f"Ήρα{len(walker.screen)}", token=token_of(team.node, ADMIN))
+    # The reset link below sends an alert before any browser has told the server this person's language.
+    team.ask("PUT", "/me/settings", user, BrowserLanguage=walker.language)
     walker.page.goto("about:blank")
     walker.page.context.clear_cookies()
     walker.page.goto(team.node.url)

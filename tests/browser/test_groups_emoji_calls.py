@@ -30,7 +30,7 @@ def test_a_group_is_made_offered_and_marked_and_its_outsiders_are_named(page, no
     expect(page.locator("#group .form-error")).to_contain_text("The account Bob has this name")
     page.fill("#group-group", "design")
     for name in ("Bob", "root"):
-        page.locator("#group").get_by_label(name).check()
+        page.locator("#group").get_by_label(name, exact=True).check()
     assert_accessible(page)
     page.locator("#group").get_by_role("button", name="Save").click()
     expect(page.locator("#groups li")).to_contain_text("Bob, root")

@@ -140,7 +140,7 @@ def test_a_room_in_use_that_an_administrator_closes_and_opens_again(new_context:
     log_in(ada, node, "Ada")
     ada.goto(f"{node.url}/#/hall")
     dialog = settings(ada)
-    expect(dialog.locator("#settings-more")).to_have_text("Administrators can change more settings.")
+    expect(dialog.locator("#settings-more")).to_have_text("Owners and administrators can change more settings.")
     expect(dialog.locator("#settings-facts button")).to_have_text(["Add a topic", "Webhooks"])
     ada.keyboard.press("Escape")
     expect(ada.locator("#to-settings")).to_be_focused()
