@@ -98,7 +98,7 @@ def test_users_are_found_by_whatever_looks_like_their_names(new_context: NewCont
         expect(dialog.locator("#room-members .name")).to_have_text(["root"])
         page.click("#members-close")
         open_page(page, "users")
-        page.get_by_label("Find by name or mail address").fill(typed)
+        page.get_by_label("Find by name or e-mail address").fill(typed)
         page.keyboard.press("Enter")
         expect(page.locator("#users th")).to_have_text(["Jos\u00e9 Pe\u00f1a"])
         page.go_back()

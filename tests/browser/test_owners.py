@@ -87,7 +87,7 @@ def test_one_dialog_disables_a_leaver_and_hands_everything_over(new_context, nod
 
     ada = visit_as(new_context().pages[0], node, "ada", "/#//users")
     choose(ada, "bob", "Disable")
-    expect(ada.locator("#holdings li").first).to_contain_text("Only owner, 1 webhook, 1 reminder, 1 open task")
+    expect(ada.locator("#holdings li").first).to_contain_text("Sole owner, 1 webhook, 1 reminder, 1 open task")
     ada.get_by_role("combobox", name="Successor").fill("ca")
     ada.get_by_role("option", name="cat").click()
     expect(ada.locator("#holdings .heir")).to_contain_text(["cat", "Nobody", "dan", "cat"])

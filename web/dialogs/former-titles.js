@@ -1,6 +1,6 @@
 // The former titles of a room in its settings, each with the button that frees it.
 
-import { t } from "../text/i18n.js";
+import { t, tc } from "../text/i18n.js";
 import { formerTitles } from "../text/room-addresses.js";
 import { html } from "../ui/render.js";
 
@@ -14,7 +14,7 @@ export function formerTitlesView({ store, chat }, room, change) {
   const free = (/** @type {string} */ title) => change({
     question: t("Free “{title}”?", { title }),
     explain: t("Links and programs that use this title no longer reach this room, and another room can take it."),
-    yes: t("Free title"),
+    yes: tc("verb", "Free title"),
     danger: true,
     done: t("“{title}” is free.", { title }),
   }, () => chat.freeTitle(room, title.replaceAll("/", "-")));
@@ -23,7 +23,7 @@ export function formerTitlesView({ store, chat }, room, change) {
     <p class="help">${t("They still lead here, so no other room can have them.")}</p>
     ${titles.map((title) => html`<div class="section-head">
       <bdi>${title}</bdi>
-      <button type="button" aria-label=${t("Free title: {title}", { title })} @click=${() => free(title)}>${t("Free title")}</button>
+      <button type="button" aria-label=${tc("verb", "Free title: {title}", { title })} @click=${() => free(title)}>${tc("verb", "Free title")}</button>
     </div>`)}
   </section>`;
 }

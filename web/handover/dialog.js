@@ -22,7 +22,7 @@ const SUCCESSOR = { name: "user", label: t("Successor"), codes: /^(successor_|ac
 
 /** @param {Held} held */
 const thingsText = ({ Owner, Hooks, Reminders, Tasks }) => listText([
-  Owner && t("Only owner"),
+  Owner && t("Sole owner"),
   Hooks && tn("{count} webhook", "{count} webhooks", Hooks),
   Reminders && tn("{count} reminder", "{count} reminders", Reminders),
   Tasks && tn("{count} open task", "{count} open tasks", Tasks),
@@ -131,10 +131,10 @@ class Handover {
       ${this.#form.labelled({ ...SUCCESSOR, hint }, (/** @type {any} */ field) => this.#field.view({ ...field, optional: this.#disables }))}
       <ul class="entries" id="holdings" tabindex="0" aria-label=${t("What they look after")}>
         ${keyed(Rooms, (/** @type {Held} */ { RoomName }) => RoomName, room)}
-        ${keyed(Groups, String, (/** @type {string} */ name) => this.#row("at", name, t("Only owner"), this.#previewed))}
+        ${keyed(Groups, String, (/** @type {string} */ name) => this.#row("at", name, t("Sole owner"), this.#previewed))}
       </ul>
       <p class="help" id="holdings-split" role="status">${isSplit && t("Nobody is added to a private room. Where the successor cannot read or post, somebody from that room takes over.")}</p>
-      ${Rooms.some(({ Hooks }) => Hooks) && html`<p class="help">${t("Webhooks keep their secret URLs, which they may still know.")}</p>`}`;
+      ${Rooms.some(({ Hooks }) => Hooks) && html`<p class="help">${t("Webhooks keep their secret URLs, which the previous owner may still know.")}</p>`}`;
   }
 
   #view() {

@@ -50,7 +50,7 @@ export class OwnLines {
         <div class="section-head">
           <div>
             <h2>${t("Access by others")}</h2>
-            <p class="help">${t("Nobody can delete from this list. If something surprises you, change your password and end the tokens below.")}</p>
+            <p class="help">${t("Nobody can delete from this list. If something surprises you, change your password and revoke the tokens below.")}</p>
           </div>
         </div>
         ${this.#lines.map((line) => html`<p class="room-line">${lineView(line, ownText(this.#app.store, line))}</p>`)}

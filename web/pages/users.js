@@ -132,7 +132,7 @@ export class UsersPage {
     this.#table = new Table(app.chat, draw, {
       id: "users",
       label: t("Users"),
-      searchLabel: t("Find by name or mail address"),
+      searchLabel: t("Find by name or e-mail address"),
       path: "users",
       load: (signal) => allUsers(app.chat, signal),
       keyOf: (user) => user.ID,

@@ -6,7 +6,7 @@ import { checkbox } from "../ui/controls.js";
 import { html } from "../ui/render.js";
 import { lossView } from "./grants.js";
 
-const KEEPS_URL = t("A webhook that you take over keeps its secret URL, which they may still know.");
+const KEEPS_URL = t("A webhook that you take over keeps its secret URL, which its previous owner may still know.");
 
 /** @typedef {import("../protocol.js").AccountHook} Hook */
 

@@ -40,7 +40,7 @@ export class EditUser {
       fields: (/** @type {Form} */ form) => [
         field(form, { name: "name", label: t("Display name"), hint: "", codes: /^display_name/ }, 80, this.#user.DisplayName),
         field(form, { name: "role", label: tc("job", "Title"), hint: "", codes: /^title_/ }, 100, this.#user.Title),
-        field(form, { name: "email", label: t("Mail address"), hint: t("They can log in with it. It gets mail once they have confirmed it."), codes: /^email_/ }, 254, this.#user.Email),
+        field(form, { name: "email", label: t("E-mail address"), hint: t("They can log in with it. It gets mail once they have confirmed it."), codes: /^email_/ }, 254, this.#user.Email),
       ],
       send: async (/** @type {Record<string, string>} */ { name, role, email }) => {
         const { User: user, DisplayName, Title, Email } = this.#user;

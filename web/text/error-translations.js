@@ -104,7 +104,7 @@ const COMPLETE = {
   move_unfinished: t("A running call, or an answer that is still being written, cannot be moved yet."),
   move_running: t("Messages are still being moved into or out of this thread. Try again in a moment."),
   move_shows_more: t("People who cannot read these messages now could read them afterwards."),
-  move_waits: t("The move is ordered, and goes on as soon as it can."),
+  move_waits: t("The move was accepted, and will continue as soon as possible."),
   thread_moved: t("This thread was moved to a room in which you may not write."),
   task_on_reply: t("A reply cannot be a task. Use the first message of its thread."),
   task_taken: t("Somebody else has taken this task."),

@@ -82,7 +82,9 @@ class Messages:
             "Guest" in post and words.t("guest"),
             "Hook" in post and words.t("Webhook"),
             "Bot" in post and words.t("bot"),
-            is_namesake and post.keys().isdisjoint(("Guest", "Hook")) and words.t("not today's account of this name"),
+            is_namesake
+            and post.keys().isdisjoint(("Guest", "Hook"))
+            and words.t("not the account that now has this name"),
             "ByAssistant" in post and words.t("via assistant"),
             "Urgent" in post and words.t("Urgent"),
             "Confirm" in post and words.t("asks for confirmation"),
@@ -90,7 +92,7 @@ class Messages:
         ]
         done = [as_html(tag) for tag in tags if tag]
         if task := post.get("Task"):
-            state = words.t("Done task") if task["State"] == "done" else words.t("Open task")
+            state = words.t("Done task") if task["State"] == "done" else words.tc("state of a task", "Open task")
             done.append(as_html(state) + (f" · {isolated_html(task['Assignee'])}" if "Assignee" in task else ""))
         if "Moved" in post:
             time = self._names.time_html(self._history.dated_ms(id, post["PostedAt"]), on_day=day)

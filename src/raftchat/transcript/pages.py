@@ -115,7 +115,9 @@ class Pages:
     def _rule_for_people(self) -> str:
         words = self._words
         return sentences(
-            words.t("These pages have the direct messages of the people named above, with all sides."),
+            words.t(
+                "These pages have the direct messages of the people named above, including what the other participants wrote."
+            ),
             words.t("From other rooms, they have each message that these people wrote, with its whole thread."),
             "" if self._choice.period == ALWAYS else words.t("Of all that, only the period's messages are shown."),
             words.t("Other messages are left out, even if these people read them, reacted or were mentioned."),

@@ -69,7 +69,9 @@ def test_person_inherits_nothing_from_a_deleted_namesake(talk):
     talk.export("--person", "cyd")
     assert talk.texts() == ["of the second"]
     talk.export("--room", "a", name="room")
-    assert [each.text for each in talk.page(name="room").find_class("tag")] == ["not today's account of this name"]
+    assert [each.text for each in talk.page(name="room").find_class("tag")] == [
+        "not the account that now has this name"
+    ]
 
 
 def test_person_is_found_by_both_names_while_their_account_is_renamed(talk):

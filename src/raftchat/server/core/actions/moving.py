@@ -34,7 +34,7 @@ declare(
     Kind(409, False, "Messages are still being moved into or out of this thread. Try again in a moment."),
 )
 declare("move_shows_more", Kind(409, False, "People who cannot read these messages now could read them afterwards."))
-declare("move_waits", Kind(503, True, "The move is ordered, and goes on as soon as it can."))
+declare("move_waits", Kind(503, True, "The move was accepted, and will continue as soon as possible."))
 
 
 class Whereabouts(NamedTuple):
