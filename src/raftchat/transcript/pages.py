@@ -116,7 +116,7 @@ class Pages:
         words = self._words
         return sentences(
             words.t(
-                "These pages have the direct messages of the people named above, including what the other participants wrote."
+                "These pages have the direct messages of the people named above, including what others wrote there."
             ),
             words.t("From other rooms, they have each message that these people wrote, with its whole thread."),
             "" if self._choice.period == ALWAYS else words.t("Of all that, only the period's messages are shown."),
