@@ -5,7 +5,7 @@ import { parsed, plainText } from "../text/markdown.js";
 /** The files of docs/users/, in the order of reading. */
 export const PAGES = ["guide", "attention", "notifications", "two-step-login", "languages"];
 /** The parser takes only whole URLs. So a link within the guide gets this before its fragment, until it is drawn. */
-export const OWN_SITE = "https://guide.invalid/";
+export const OWN_SITE = "https://guide.example.org/";
 
 const LINK = /\[([^\]]+)\]\(([^)\s]+)\)/g;
 // A line break within a paragraph or an item. A message would keep it.

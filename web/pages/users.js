@@ -243,7 +243,7 @@ export class UsersPage {
 
   async #handOver(dialog, user, done) {
     try {
-      if (!(await (await import("../handover/dialog.js"))[dialog](this.#app, user))) return;
+      if (!(await (await import("../people/handover.js"))[dialog](this.#app, user))) return;
       this.#form.setStatus(done);
       this.#load();
     } catch (problem) {

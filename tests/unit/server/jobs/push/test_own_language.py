@@ -19,7 +19,7 @@ from raftchat.languages.catalog import ENGLISH
 from raftchat.server.core.services.translation import Markdown, catalog_for
 from raftchat.server.jobs.health import templates
 from raftchat.server.jobs.push.notification import of_message
-from raftchat.server.jobs.timer.accounts import alert_text
+from raftchat.server.jobs.timer.accounts import _entry_text, _way_in_text, alert_text
 from tests.support.server.pushes import away
 from tests.support.translations import translated
 
@@ -96,7 +96,11 @@ def test_every_paragraph_of_a_notice_goes_through_the_catalog():
 
 
 def test_every_security_alert_goes_through_the_catalog():
-    # These are not about the reader's account.
-    for alert in set(Alert) - {Alert.SIGNED_UP, Alert.ENTRIES_LOST, Alert.SUSPENDED, Alert.MAIL_SERVER_SET}:
-        text = alert_text(Pending(1, alert, "192.0.2.1", "5"), Bracketed(ENGLISH))
+    words, ways_in = Bracketed(ENGLISH), {Alert.TOKEN_MADE, Alert.PASSWORD_SET, Alert.RESET_LINK_MADE}
+    # These are not about the security of the reader's account.
+    others = {Alert.SIGNED_UP, Alert.ENTRIES_LOST, Alert.SUSPENDED, Alert.MAIL_SERVER_SET, Alert.RENAMED}
+    texts = [_entry_text("ada", "den", words), *(_way_in_text(alert, "ada", words) for alert in ways_in)]
+    for alert in set(Alert) - others - ways_in - {Alert.ROOM_ENTERED}:
+        texts.append(alert_text(Pending(1, alert, "192.0.2.1", "5"), words))
+    for text in texts:
         assert [piece.partition("⟦")[0].strip() for piece in text.split("⟧")] == ["🔐"] + [""] * text.count("⟧")

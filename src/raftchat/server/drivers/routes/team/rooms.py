@@ -51,7 +51,6 @@ class TeamRoom(Shape):
     errors=(400, 401, 403, 503),
     description=f"{api.ADMINISTRATORS} Private rooms are included. Direct rooms and the trash are not.",
     parameters=[format_parameter("a file for a spreadsheet."), *api.CONSISTENCY],
-    access=api.Access.GUESTS,
 )
 async def _get_team_rooms(services: Services, request: Request) -> Response:
     query = query_of(services, request)

@@ -36,7 +36,6 @@ class MonthOfUse(Shape):
         " which the first person is active in it."
     ),
     parameters=api.CONSISTENCY,
-    access=api.Access.GUESTS,
 )
 async def _get_usage(services: Services, request: Request) -> Response:
     await settled_administrator(services, caller_of(request.scope), query_of(services, request))

@@ -1,7 +1,7 @@
 // For administrators: disabling an account, and naming who takes over what it alone looks after.
 
 import { Dialog } from "../dialogs/dialog.js";
-import { foresee } from "../people/grants.js";
+import { foresee } from "./grants.js";
 import { findPeople } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
 import { roomLabel } from "../state/room-settings.js";
