@@ -334,6 +334,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "lapses",
                 "openness",
                 "owners",
+                "usage",
             ],
         ),
         (dict.fromkeys(("Externals", "Factors", "Alerts")), ["externals", "factors", "alerts"]),

@@ -63,16 +63,19 @@ def _handling(*events: type) -> set[str]:
 
 
 _CHANGED_BY = {
-    KIND_TRIM: _handling(MessagesRemoved, VacuumMessages),
-    KIND_REMOVE_ROOM: {"audit", *_handling(Discarding, MessagesRemoved, RoomRemoved, VacuumMessages)},
+    KIND_TRIM: {"usage", *_handling(MessagesRemoved, VacuumMessages)},
+    KIND_REMOVE_ROOM: {
+        *("aliases", "audit", "usage"),
+        *_handling(Discarding, MessagesRemoved, RoomRemoved, VacuumMessages),
+    },
     KIND_RETENTION: {"policies", "vacuum", *_handling(PolicyChanged)},
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
     KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost, Replied, PostAdmitted)},
-    KIND_EDIT: {"changes", "files", "preview_requests"},
+    KIND_EDIT: {"changes", "files", "preview_requests", "renames"},
     KIND_PIN: {OWNERS[KIND_PIN]},
     KIND_CREATE_ROOM: {OWNERS[KIND_CREATE_ROOM], *_handling(RoomCreated, Joined)},
     KIND_REACTION: {OWNERS[KIND_REACTION], *_handling(ReactionChanged)},
-    KIND_MARKS: {OWNERS[KIND_MARKS], *_handling(MarkedBack, Joined, ExternalChanged)},
+    KIND_MARKS: {OWNERS[KIND_MARKS], "usage", *_handling(MarkedBack, Joined, ExternalChanged)},
 }
 """For the frequent kinds, so that the other parts need not be read again. Any other kind may change every part."""
 

@@ -160,7 +160,7 @@ class Messages(Checker):
         said: dict[int, bytes] = {}
         first_index = node.maintenance.view().segments[0].base_index
         render = partial(render_messages, state, reader)
-        frames = edited_frames.EditedFrames(state.changes, reader, render, lambda key: nullcontext(), 0).frames(
+        frames = edited_frames.EditedFrames(state, reader, render, lambda key: nullcontext(), 0).frames(
             first_index, state.applied_index, None, lambda key: room.floor if (room := state.room(key)) else None
         )
         for _, payload in frames:
