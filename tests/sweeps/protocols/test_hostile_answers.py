@@ -81,6 +81,8 @@ ARGUMENTS = {
     "hook urgent": [HOSTILE, "4", HOSTILE],
     "room add-member": [HOSTILE, HOSTILE],
     "room remove-member": [HOSTILE, HOSTILE],
+    "room free-title": [HOSTILE, HOSTILE],
+    "room merge": [HOSTILE, HOSTILE],
     **{f"room {name}-person": [HOSTILE, HOSTILE] for name in ("add", "remove")},
     "factor remove": [HOSTILE],
     "room create": [HOSTILE],

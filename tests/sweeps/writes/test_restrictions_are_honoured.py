@@ -50,7 +50,7 @@ CASES = {
 }
 """Where the result is shown, if not in the answer, and the bodies. The first must be accepted."""
 ELSEWHERE = {
-    *("PUT /team/profile", "PUT /team/member-rights", "PATCH /team/bots/{user}"),  # `test_the_rest_is_kept.py`
+    *("PUT /team/profile", "PATCH /team/bots/{user}"),  # `test_the_rest_is_kept.py`
     *("PUT /team/default-rooms", "PUT /rooms/{room}/polls/{id}"),  # It is their only field.
     "POST /team/setup",  # It needs a team without an administrator: `tests/unit/server/core/access/`.
     "POST /me/assistants",  # It needs an assistant's request: `tests/unit/server/drivers/oauth/`.

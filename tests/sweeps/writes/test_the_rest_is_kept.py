@@ -231,7 +231,7 @@ COMMANDS = {
 }
 """The route that a command uses, its arguments, and by field the options that change only that one."""
 SETS_AT_MOST_ONE_VALUE = """
-    audit-limit, assistants, note, room defaults, room add-member, room private, hook urgent,
+    audit-limit, assistants, note, room defaults, room add-member, room private, room merge, hook urgent,
     bot create, bot new-tokens, hook create, invite create, emoji add, post, token create, token login, token revoke,
     user add, user disable, user delete, user reset, user reset-link, user password, factor add-app, mail links,
     bucket claim, bucket move-out, certificate order, member invite, member add, member remove, member demote,
