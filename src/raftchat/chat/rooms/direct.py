@@ -8,8 +8,10 @@ The limits below are not settings: nodes with different values would diverge.
 
 from __future__ import annotations
 
-from collections import Counter
+import heapq
+from bisect import bisect_left, insort
 from collections.abc import Callable, Iterable, Mapping
+from itertools import pairwise, repeat
 from typing import TYPE_CHECKING, Any
 
 from raftchat.chat.accounts.accounts import Accounts
@@ -25,7 +27,7 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
-from raftchat.chat.long_json import elements, in_order
+from raftchat.chat.long_json import elements
 from raftchat.chat.migrations import old_limits, rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Access
@@ -77,16 +79,18 @@ class Directs(Part):
         super().__init__(journal)
         self.people: dict[bytes, People] = {}
         """By room key. Deleted accounts stay in it, so the room never becomes that of a smaller group."""
-        self._keys: dict[People, bytes] = {}
-        self._openers: dict[bytes, int] = {}
-        """By room key: an account ID, or 0 for an import."""
-        self._opened: Counter[int] = Counter()
+        self._keys: list[bytes] = []
+        """Sorted by their people. A dict takes six times the memory."""
+        self._opened: dict[int, list[bytes]] = {}
+        """Sorted keys, by the ID of the account that opened the rooms. 0: an import."""
 
     def __bool__(self) -> bool:
         return bool(self.people)
 
     def key_of(self, accounts: Iterable[int]) -> bytes | None:
-        return self._keys.get(tuple(sorted(set(accounts))))
+        people, keys = tuple(sorted(set(accounts))), self._keys
+        at = bisect_left(keys, people, key=self.people.__getitem__)
+        return keys[at] if at < len(keys) and self.people[keys[at]] == people else None
 
     def is_notes(self, key: bytes) -> bool:
         return len(self.people.get(key, ())) == 1
@@ -101,10 +105,11 @@ class Directs(Part):
         key = entry.key
         was_private = key in state.access.rooms
         people = tuple(OpenDirect.parse(entry).accounts)
-        was_open = people in self._keys and not state.access.is_vacant(self._keys[people])
+        existing = self.key_of(people)
+        was_open = existing is not None and not state.access.is_vacant(existing)
         refusal = self._open(entry, state.accounts, state.access, name_in_use=state.is_listed(key))
         if refusal is None and not was_open:
-            state.signs.note_tokens(state, self._keys[people], entry, people)
+            state.signs.note_tokens(state, existing or key, entry, people)
         if refusal is None and key in self.people:
             # Somebody may have joined the unused name, for a post that never came.
             state.tell(ReadersChanged(key, state.access.rooms[key].members, was_private, entry.index))
@@ -117,21 +122,23 @@ class Directs(Part):
             return "token_invalid"
         if any(id not in accounts.by_id for id in people):
             return "account_not_found"
-        if (key := self._keys.get(people)) is not None:
+        if (key := self.key_of(people)) is not None:
             # It is vacant after an administrator removed it.
             return access.add_ownerless(key, people, entry.time_ms) if access.is_vacant(key) else None
         opener = 0 if session is None else session[0]
         if name_in_use:
             return "room_in_use"
-        if opener and self._opened[opener] >= self.limit(OPENED_MAX, old=old_limits.DIRECT_ROOMS_OPENED_MAX):
+        opened = len(self._opened.get(opener, ()))
+        if opener and opened >= self.limit(OPENED_MAX, old=old_limits.DIRECT_ROOMS_OPENED_MAX):
             return "too_many_private_rooms"
         if (refusal := access.add_ownerless(entry.key, people, entry.time_ms)) is None:
             self._add(entry.key, opener, access.rooms[entry.key].people(people))
+            insort(self._keys, entry.key, key=self.people.__getitem__)
         return refusal
 
     def _add(self, key: bytes, opener: int, people: People) -> None:
-        self.people[key], self._keys[people], self._openers[key] = people, key, opener
-        self._opened[opener] += 1
+        self.people[key] = people
+        insort(self._opened.setdefault(opener, []), key)
 
     @on(AccountDeleted)
     def _remove_room_of_notices(self, state: ChatState, deleted: AccountDeleted) -> None:
@@ -155,12 +162,16 @@ class Directs(Part):
             exported.line["DeletedMembers"] = sum(id not in state.accounts.by_id for id in self.people[exported.key])
 
     def to_json(self) -> Iterable[Any]:
-        return ((key.decode(), self._openers[key], self.people[key]) for key in in_order(self.people))
+        opened = heapq.merge(*(zip(keys, repeat(opener)) for opener, keys in self._opened.items()))
+        return ((key.decode(), opener, self.people[key]) for key, opener in opened)
 
     def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
         shared = {id: id for id in state.accounts.by_id}
         for name, opener, given in elements(document, self.member) if self.member in document else ():
             key, people = state.rooms.shared_key(name), tuple(shared.get(id, id) for id in _people(given))
-            if key not in state.access.rooms or key in self.people or people in self._keys or type(opener) is not int:
+            if key not in state.access.rooms or key in self.people or type(opener) is not int:
                 raise ValueError(f"not a chat state: direct room {name!r} is invalid")
             self._add(key, shared.get(opener, opener), state.access.rooms[key].people(people))
+        self._keys = sorted(self.people, key=self.people.__getitem__)
+        if any(self.people[one] == self.people[other] for one, other in pairwise(self._keys)):
+            raise ValueError("not a chat state: two direct rooms have the same people")

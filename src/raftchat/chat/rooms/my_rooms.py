@@ -9,7 +9,7 @@ The limits below are not settings: nodes with different values would diverge.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Mapping
 from itertools import filterfalse, islice, takewhile
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
@@ -32,7 +32,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.long_json import in_order
+from raftchat.chat.long_json import elements, in_order
 from raftchat.chat.migrations import old_limits
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.record_rows import STORED_NOTIFY, Record, RecordRows
@@ -360,6 +360,12 @@ class MyRooms(TablePart, RecordRows):
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
         for key, created_ms in self.created.items():
             self.created[key] = back.past(created_ms)
+
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
+        """Row by row: "Appeared" has one for each room, and the process would keep the memory of them all."""
+        if self.member in document:
+            rows = {name: elements(document, self.member, name) for name in ("Accounts", "Appeared", "Created")}
+            self.load_summary(rows, state)
 
     def load_summary(self, value: Any, state: ChatState) -> None:
         for account, first_record in value["Accounts"]:
