@@ -141,7 +141,7 @@ def test_a_room_in_use_that_an_administrator_closes_and_opens_again(new_context:
     ada.goto(f"{node.url}/#/hall")
     dialog = settings(ada)
     expect(dialog.locator("#settings-more")).to_have_text("Owners and administrators can change more settings.")
-    expect(dialog.locator("#settings-facts button")).to_have_text(["Add a topic", "Webhooks"])
+    expect(dialog.locator("#settings-facts button")).to_have_text(["Add a topic", "Show owners", "Webhooks"])
     ada.keyboard.press("Escape")
     expect(ada.locator("#to-settings")).to_be_focused()
 
