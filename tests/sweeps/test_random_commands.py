@@ -19,7 +19,7 @@ from tests.support.storage.table import file_of
 from tests.sweeps.state_memory import memory_of
 
 ENTRIES = 1000
-LIKELY = (74, 93, 81, 33, 61, 0, 55, 54, 22, 9, 64)
+LIKELY = (53, 74, 93, 81, 33, 61, 0, 55, 54, 22, 9, 64)
 """Seeds to try first, because they had the rarest operations. If they no longer do, the test only takes longer."""
 
 

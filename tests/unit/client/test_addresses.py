@@ -19,9 +19,9 @@ from tests.unit.client.support import Clock, Rest, client, created, problem, run
 
 LITERAL = {
     *("create_room", "delete_room", "trash_room", "restore_room", "set_private", "topic", "set_topic"),
-    *("room_settings", "set_room_settings", "room_people", "add_person", "remove_person"),
+    *("room_settings", "set_room_settings", "room_people", "add_person", "add_people", "remove_person"),
     *("members", "member", "add_member", "remove_member", "create_hook", "list_hooks", "delete_hook", "retry_hook"),
-    *("set_hook_urgency", "retention", "set_retention", "delete_retention"),
+    *("merge_room", "free_title", "set_hook_urgency", "retention", "set_retention", "delete_retention"),
 }
 WITH_A_ROOM = sorted(name for name in CALLS if "room" in inspect.signature(getattr(SyncClient, name)).parameters)
 OPTIONAL = {"remind", "change_scheduled", "use_shortcut", "retention", "set_retention", "delete_retention"}
@@ -40,7 +40,8 @@ const BY_POSITION = `messages messageAt pins setMyRoom roomReminders startCall c
 const call = async (name, room) => {
   if (name === "setRetention") return chat[name]({}, { room });
   const second = { messageAt: new Date(), myThreads: [1] }[name] ?? {};
-  return BY_POSITION.includes(name) ? chat[name](room, second) : chat[name]({ room, id: 1, user: "u", bot: "b" });
+  const named = { room, id: 1, user: "u", bot: "b", ...{ freeTitle: { title: "t" }, mergeRoom: { into: "i" } }[name] };
+  return BY_POSITION.includes(name) ? chat[name](room, second) : chat[name](named);
 };
 const found = {};
 for (const name of process.argv.slice(1)) {

@@ -116,7 +116,7 @@ def test_an_administrator_manages_accounts_and_tokens(chat: SyncClient, url: str
     assert chat.member("board", "bob").role == "owner"
     chat.remove_member("board", "bob")
     chat.delete_user("bob")
-    assert chat.people() == ("root",)
+    assert set(chat.people()) - {"raft-chat"} == {"root"}, "only the sender of bob's security alerts may have come"
     assert chat.audit()[-1]["By"] == "root"
 
 
