@@ -119,7 +119,7 @@ function choice() {
     form.setStatus("");
   };
   return form.view(submit, html`
-    ${searchField("find-move-target", t("Find a room or message, or paste a link"), query, search)}
+    ${searchField("find-move-target", t("Find a room or message, or paste a link"), query, search, t("Search"))}
     <div id="move-targets">
       ${asked.message.Replies ? groups : groups.reverse()}
       ${!toRooms.length && !toThreads.length && html`<p class="help">${t("Nothing found.")}</p>`}

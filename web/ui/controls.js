@@ -14,10 +14,10 @@ export const iconButton = ({ id, sign, label, run, opens = null, hidden = false 
 export const checkbox = (name, label) =>
   html`<label class="form-check"><input name=${name} type="checkbox" />${label}</label>`;
 
-export const searchField = (id, label, value, search) => html`
+export const searchField = (id, label, value, search, placeholder = label) => html`
   <div class="filter" id=${id}>
     ${icon("search")}
-    <input type="search" aria-label=${label} placeholder=${label} maxlength="255" dir="auto" autocomplete="off"
+    <input type="search" aria-label=${label} placeholder=${placeholder} maxlength="255" dir="auto" autocomplete="off"
       .value=${value} @input=${(event) => search(event.target.value)} />
   </div>
 `;
