@@ -58,7 +58,8 @@ BODIES = {
     "post /rooms/{room}/polls": {"Options": ["yes", "no"]},
     "put /rooms/{room}": {"Private": True, "Keep": ["bob"]},
     "post /rooms/{room}/messages/{id}/move": {"Room": "hall"},
-    "post /rooms/{room}/merge": {"Into": "annex"},
+    "post /rooms/{room}/merge": {"Into": "hall"},
+    "put /team/groups/{name}": {"Users": ["bob"]},
     "put /rooms/{room}/note": {"Overwrite": True},
     "put /rooms/{room}/settings": {"Title": "Hall"},
     "post /rooms/{room}/people": {"Users": ["bob"]},
@@ -188,10 +189,12 @@ class Team:
         user = "robot" if "/bots/" in path else "eve"
         names = {"room": "hall", "user": user, "emoji": "👍", "secret": self.hook["URL"].rpartition("/")[2]}
         names["format"] = "slack"
-        if (method, path) == ("put", "/rooms/{room}"):
-            # `Keep` counts only while a room is public, and `hall` has to stay so.
+        if (method, path) == ("put", "/rooms/{room}") or path.endswith(("/merge", "/move")):
+            # `Keep` counts only while a room is public. `hall` has to stay so, and to keep its messages.
             names["room"] = f"side-{next(self.side_rooms)}"
             self.must("PUT", f"/rooms/{names['room']}", {"Create": True})
+        if path.endswith("/move") and given["path"].get("id") in self.ids:
+            given = given | {"path": {"id": self.must("POST", f"/rooms/{names['room']}", {"Message": "astray"})["ID"]}}
         filled = re.sub(r"{(\w+)}", lambda found: encoded((names | given["path"]).get(found[1], "x")), path)
         query = urlencode(given["query"], doseq=True, errors="surrogatepass")
         return self.ask(method, f"{filled}?{query}", given.get("body"), token).is_success
