@@ -24,11 +24,13 @@ ROWS = {
     "Scheduled": "schedule files tickets nudges",
     "Notices": "alerts directs handovers",
     "Account": "accounts profiles status_ends factors sign_on externals grantors bots suspensions lapses openness",
+    "Former names": "renames",
     "Activity": "usage",
     "Logins": "renewals assistants push hooks team reset_links bot_passes bot_endpoints domain_names",
     "Mail": "mailboxes mail_queue",
     "Settings": "person_settings quiet markup sections groups access my_rooms read_before done_marks threads saved",
-    "Rooms": "topics room_settings trash emoji member_rights owners",
+    "Rooms": "topics room_settings trash emoji member_rights owners aliases",
+    "Lines": "lines moves",
     "Notes of rooms": "notes",
     "Audit log": "audit downloads",
 }
@@ -36,10 +38,11 @@ ROWS = {
 IMPERSONAL = """
     gaps policies removed_rooms feature_level orphans health join_tokens domain clock calls vacuum takeovers restores
     offsite_copies dismissals restart_turns time_corrections team_settings default_rooms audit_limit mail_settings
-    bucket expired_rooms due_notices migrations rung_alerts additions
+    bucket expired_rooms due_notices migrations rung_alerts additions merging signs
 """
 OUTLAST_ACCOUNTS = """
     rooms changes answers purges link_previews topics room_settings emoji downloads mail_threads file_texts
+    aliases
 """
 """The parts with personal data that the deletion of an account leaves alone. The page says that these stay."""
 PERSONAL_FILES = "log/ snapshots/ files/ incoming/"
@@ -50,7 +53,7 @@ IMPERSONAL_FILES = """
     last-backup last-offsite offsite.lock found-damage failing-disk scrub damaged disk-trend upgrade outage ping-error
     pings-paused trusted-copy last-run LOCK
 """
-NOT_COPIED = "Account PasswordHash Factors Avatar Scheduled SignOn Bot Mail"
+NOT_COPIED = "Account PasswordHash Factors Avatar Scheduled SignOn Bot Mail Lines"
 """The fields of an exported account that are secret, or that the download has in a form of its own."""
 
 

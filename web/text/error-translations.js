@@ -85,6 +85,8 @@ const COMPLETE = {
   name_is_title: t("This is a present or former title of a room. Choose another name."),
   title_taken: t("Another room has this name or title, or had it. Its owners can free a former title in that room’s settings."),
   title_in_use: t("This is the room’s present title. Give the room another one first."),
+  account_busy: t("This account's messages are still being renamed or deleted. Try later."),
+  too_many_names: t("This account was renamed too often. It can return to a former name."),
   too_many_titles: t("This room has too many former titles. Free one in its settings first."),
   merge_into_itself: t("A room cannot be merged into itself."),
   merge_from_outside: t("Only a member can merge a private room into another. Add yourself to it first."),

@@ -9,7 +9,7 @@ from raftchat.personal_data.subject import Row, Rows, Subject, filled, time_text
 
 EXPORTED_FIELDS = (
     *("Role", "Until", "Disabled", "DisplayName", "Title", "Status", "StatusUntil", "Email", "TimeZone", "QuietFrom"),
-    *("QuietTo", "QuietDays", "PausedUntil", "Marks", "Sections", "Suspended", "LastActiveOn"),
+    *("QuietTo", "QuietDays", "PausedUntil", "Marks", "Sections", "Suspended", "LastActiveOn", "FormerNames"),
 )
 """The fields of an export's line that are taken over with the settings. A new secret must not slip in."""
 

@@ -130,6 +130,10 @@ def rooms(root: Root) -> None:
     root("room defaults ops")
     assert "ops" in root("room defaults")
     root("room defaults --all")
+    root("room set ops --title Running")
+    root("room free-title ops Operations")
+    root("room create annex")
+    root("room merge annex ops")
 
 
 def hooks(root: Root) -> None:
@@ -228,6 +232,7 @@ def accounts(root: Root) -> None:
     code = root("user reset-link bob").rpartition("/")[2]
     assert ask(root.node, "POST", "/login/reset", {"Code": code, "Password": PASSWORD}).status_code == 200
     root("user delete bob --yes")
+    root("user rename eve noor")
     assert "bob" not in root("user list")
     assert ask(root.node, "POST", hook.removeprefix(root.node.url), {"text": "still here"}).text == "ok"
 

@@ -35,7 +35,7 @@ def send(sent: EmailMessage | bytes, sender: str = ANN, to: str = SUPPORT) -> No
         client.sendmail(sender, to, bytes(sent))
 
 
-@pytest.mark.sampled(group="long")
+@pytest.mark.deep
 def test_postfix_keeps_mails_while_the_chat_is_down_and_bounces_only_a_too_large_one() -> None:
     with contextlib.ExitStack() as stack:
         stack.enter_context(own_machine())

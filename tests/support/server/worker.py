@@ -28,6 +28,7 @@ from raftchat.chat.state import ChatState
 from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.server.__main__ import load_state
 from raftchat.server.drivers.routes.static import web_directory
+from raftchat.server.jobs.timer import handovers
 from raftchat.server.server import WorkerServer
 from tests.support.server.client import Client
 from tests.support.server.fake_raft import FakeRaft
@@ -46,6 +47,10 @@ def lenient_pack(config: Config) -> Callable[..., bytes]:
         return _log.pack(kind, key, value, *more, **named)
 
     return pack
+
+
+# This job would write an entry some seconds after each disabling. Its own tests run it by hand.
+handovers._LOOK_S = 3600
 
 
 class Worker:

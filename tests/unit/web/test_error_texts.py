@@ -59,6 +59,7 @@ REPETITIONS = (
     *("This hook is off", "The file is above", "The form or message is too large", "These members use `--peer-cert`"),
     *("An outgoing hook needs its receiver's URL", "Calls are limited to a relay", "Relay only needs a server"),
     *("This account sends too many frames", "You have joined too many calls"),
+    "This name, or one that looks like it, is taken.",
 )
 """The beginnings of the details that say no more than their code's translated text."""
 UNKNOWN = "«Something went wrong.»"

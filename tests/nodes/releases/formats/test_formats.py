@@ -98,6 +98,7 @@ def check_answers(bob: httpx2.Client, made: Path) -> None:
     if made.name == "1":
         return
     kept = json.loads((made / "answers.json").read_bytes())
+    kept["Answers"].get("/team/member-rights", {}).pop("Rooms", None)  # Owners have replaced this switch.
     for path, expected in kept["Answers"].items():
         assert has_all(bob.get(path).json(), expected), path
     for hook in filter(None, (kept["Hook"], kept.get("NewHook"))):

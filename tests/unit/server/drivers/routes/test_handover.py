@@ -59,8 +59,7 @@ class Leaving(Club):
 
 
 @pytest.fixture
-def club(tmp_path, monkeypatch):
-    monkeypatch.setattr(handovers, "_LOOK_S", 3600)  # Only the tests let the job look.
+def club(tmp_path):
     with running(tmp_path, config=FAST) as worker:
         yield (club := Leaving(worker))
         assert ChatState.decode(encoded := worker.call(club.state.encode)).encode() == encoded

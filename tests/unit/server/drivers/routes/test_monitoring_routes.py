@@ -230,7 +230,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/login/share", "post"): [("/login/share", b"", 401)],
         ("/login/shared", "post"): [("/login/shared", b"", 403)],
         ("/team/health", "get"): [("/team/health", b"", 200)],
-        ("/rooms/{room}/members", "get"): [("/rooms/a/members", b"", 404)],
+        ("/rooms/{room}/members", "get"): [("/rooms/a/members", b"", 200), ("/rooms/none/members", b"", 404)],
         ("/rooms/{room}/members/{user}", "get"): [("/rooms/a/members/zoe", b"", 404)],
         ("/rooms/{room}/members/{user}", "put"): [
             ("/rooms/a/members/zoe", b"{}", 404),

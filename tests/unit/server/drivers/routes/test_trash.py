@@ -93,6 +93,8 @@ def test_it_is_gone_for_everybody_and_comes_back_as_it_was(team, room):
     assert "room_in_trash" in after[2][f"/rooms/{room}/hooks"], "the hook's log tells its owner"
     for seen in after:
         seen[path] = re.sub(r'"Requests":\[.*?\]', '"Requests":[]', seen[path := f"/rooms/{room}/hooks"])
+    for seen in (*before, *after):  # The restore leaves a line.
+        seen["/rooms?details=true"] = re.sub(r',"LinesVersion":\d+', "", seen["/rooms?details=true"])
     assert after == before
     assert team.ask("POST", team.hooks[room], body={"text": "m"}).is_success
 
