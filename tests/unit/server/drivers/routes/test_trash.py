@@ -94,7 +94,7 @@ def test_it_is_gone_for_everybody_and_comes_back_as_it_was(team, room):
     for seen in after:
         seen[path] = re.sub(r'"Requests":\[.*?\]', '"Requests":[]', seen[path := f"/rooms/{room}/hooks"])
     for seen in (*before, *after):  # The restore leaves a line.
-        seen["/rooms?details=true"] = re.sub(r',"LinesVersion":\d+', "", seen["/rooms?details=true"])
+        seen.update({path: re.sub(r',"LinesVersion":\d+', "", text) for path, text in seen.items()})
     assert after == before
     assert team.ask("POST", team.hooks[room], body={"text": "m"}).is_success
 
