@@ -1,9 +1,8 @@
 // The dialog that merges a room into another. It shows what the merge will do before anything is changed.
 
-import { goTo } from "../frame/parts.js";
-import { titleOf } from "../frame/rooms.js";
-import { ownsRoom } from "../state/room-settings.js";
+import { ownsRoom, roomLabel } from "../state/room-settings.js";
 import { t, tn } from "../text/i18n.js";
+import { permalink } from "../ui/element.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
@@ -24,7 +23,7 @@ function choices() {
   const { app: { store }, room } = asked;
   return [...store.rooms]
     .filter(([name, { direct, archived }]) => name !== room && !direct && !archived && (ownsRoom(store, name) || store.account?.Role === "admin"))
-    .map(([name, { role }]) => ({ name, title: titleOf(store, name), isPrivate: Boolean(role) }))
+    .map(([name, { role }]) => ({ name, title: roomLabel(store, name), isPrivate: Boolean(role) }))
     .sort((a, b) => byName(a.title, b.title));
 }
 
@@ -52,7 +51,7 @@ async function merge() {
   }));
   if (!isDone) return;
   dialog.close();
-  goTo(app.store, into);
+  location.hash = permalink(into);
   snackbar(t("The rooms are merged."));
 }
 
@@ -77,7 +76,7 @@ function view() {
       ${choices().map(({ name, title, isPrivate }) => html`<option value=${name}>${isPrivate ? t("{room} (private)", { room: title }) : title}</option>`)}
     </select>`;
   return html`
-    ${dialog.heading(t("Merge {room}", { room: titleOf(store, room) }))}
+    ${dialog.heading(t("Merge {room}", { room: roomLabel(store, room) }))}
     ${form.view(merge, html`
       <p class="help" id="merge-about">${t("Its people and webhooks go to another room. Its messages stay here, and this room is archived.")}</p>
       ${form.labelled({ name: "into", label: t("Merge into"), hint: "", codes: null }, select)}
