@@ -190,8 +190,9 @@ def test_file_is_not_uploaded_before_the_code_that_removes_locations_has_arrived
 
 @pytest.mark.sampled(group="short")
 def test_short_page_begins_below_the_header_whatever_features_add(page):
+    page.set_viewport_size({"width": 1280, "height": 2000})  # Taller than the page.
     open_page(page, "appearance")
-    head, shown = (page.locator(each).bounding_box() for each in ("#head", "#appearance-page"))
+    head, shown = (page.locator(each).bounding_box() for each in ("#head", "#preferences-settings"))
     assert shown["y"] == head["y"] + head["height"]
 
 

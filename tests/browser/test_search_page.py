@@ -96,7 +96,7 @@ def test_results_have_filters_and_lose_what_is_deleted_or_no_longer_readable(new
     ben("PATCH", f"/rooms/board/messages/{answer}", Message="plan C @Ada")
     expect(texts).to_have_text(["plan C @Ada"])
     ben("DELETE", "/rooms/board/members/Ada")
-    expect(page.locator("#search-status")).to_have_text("Nothing found.")
+    expect(page.locator("#search-status")).to_have_text("Nothing found. No room is called “board”.")
     open_main_menu(page)
     page.get_by_role("menuitem", name="Log out").click()
     expect(page.locator("#to-account")).to_have_text("Log in")
