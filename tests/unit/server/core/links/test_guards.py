@@ -3,7 +3,8 @@
 import asyncio
 import gzip
 import tracemalloc
-from itertools import chain, repeat
+from itertools import chain, count, repeat
+from types import SimpleNamespace
 
 import pytest
 
@@ -142,8 +143,9 @@ def test_parsing_ends_at_costly_markup_with_what_came_before(costly):
 
 
 def test_parsing_lets_other_tasks_run_and_ends_when_its_time_is_spent(monkeypatch):
-    monkeypatch.setattr(page, "_CPU_MAX_S", 0.01)
-    html = f"<title>Before</title>{'<b>' * 200}{'</i>x' * 400_000}{og(title='After')}"
+    # On real clocks, one garbage collection could use up the time before the first pause.
+    monkeypatch.setattr(page, "time", SimpleNamespace(monotonic=count().__next__, thread_time=count(step=0.1).__next__))
+    html = f"<title>Before</title>{'</i>x' * 40_000}{og(title='After')}"
 
     async def beside_another_task():
         other = asyncio.create_task(asyncio.sleep(0))
