@@ -43,9 +43,14 @@ SAID_BY_BOT = ["Order", "Send", "Dish", "Size", "Room", "Photo", "Welcome", "Not
 
 
 class Team:
-    def __init__(self, node: Node) -> None:
-        self.node = node
+    def __init__(self, node: Node, language: str) -> None:
+        self.node, self._language = node, language
         self._devices: dict[str, Callable[..., httpx2.Response]] = {}
+
+    def register(self, user: str, **more: object) -> None:
+        """Create an account in the walk's language: the node may post a notice before any browser has told it that."""
+        register(self.node, user, **more)
+        self.ask("PUT", "/me/settings", user, BrowserLanguage=self._language)
 
     def ask(self, method: str, path: str, user: str = ADMIN, **body: object) -> Any:
         if user not in self._devices:
@@ -60,7 +65,7 @@ class Team:
         """Give every list an entry."""
         ask, say, later = self.ask, self.say, (datetime.now(UTC) + timedelta(days=9)).isoformat()
         for user in (MEMBER, LEAVER):
-            register(self.node, user, token=token_of(self.node, ADMIN))
+            self.register(user, token=token_of(self.node, ADMIN))
         ask("PUT", "/team/profile", Name="Φως", Closed=True)
         ask("PUT", "/team/calls", URL="https://meet.example.org/{id}")
         ask("PUT", "/team/assistants", OAuth=True)
@@ -412,9 +417,7 @@ def bots(walker: Walker, team: Team) -> None:
 
 
 def as_newcomer(walker: Walker, team: Team) -> None:
-    register(team.node, user := f"Ήρα{len(walker.screen)}", token=token_of(team.node, ADMIN))
-    # The reset link below sends an alert before any browser has told the server this person's language.
-    team.ask("PUT", "/me/settings", user, BrowserLanguage=walker.language)
+    team.register(user := f"Ήρα{len(walker.screen)}", token=token_of(team.node, ADMIN))
     walker.page.goto("about:blank")
     walker.page.context.clear_cookies()
     walker.page.goto(team.node.url)
@@ -494,7 +497,7 @@ PARTS = [
 def scenes(team: Team) -> Iterator[Callable[[Walker, Team], None]]:
     """Yield the scenes of the walk, and let the team grow between them. Each scene is taken once for each screen."""
     yield first_start
-    register(team.node, ADMIN, Role="admin")
+    team.register(ADMIN, Role="admin")
     yield as_guest
     team.ask("PUT", f"/rooms/{ROOM}", Create=True)
     yield empty_pages

@@ -40,11 +40,11 @@ def missed_views(walker: Walker) -> set[str]:
 
 
 @pytest.fixture
-def team(new_cluster: Callable[..., Cluster], tmp_path: Path) -> Iterator[Team]:
+def team(new_cluster: Callable[..., Cluster], tmp_path: Path, language: str) -> Iterator[Team]:
     (tmp_path / "secret").write_text(SECRET)
     client = ("--oidc-client-id", "chat", "--oidc-client-secret-file", str(tmp_path / "secret"), "--oidc-label", "Φως")
     with serving() as provider:
-        yield Team(new_cluster(1, "--oidc-issuer", provider.issuer, *client).start()[1])
+        yield Team(new_cluster(1, "--oidc-issuer", provider.issuer, *client).start()[1], language)
 
 
 @pytest.mark.sampled
