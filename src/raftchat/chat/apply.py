@@ -192,7 +192,7 @@ def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequen
 
 
 def _apply_copy(state: ChatState, source: Source, post: Entry, version: int) -> None:
-    """Apply the copy of a moved message. Its principal never passes the cache, so it comes alone."""
+    """Apply the copy of a moved message. Copies are applied one at a time, because their principal is never cached."""
     state.table.index = post.index
     if (moved := state.moves.judge(state, post, version)) is None:
         _refuse_post(state, source, post, "message_not_found")

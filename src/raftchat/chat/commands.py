@@ -103,7 +103,10 @@ def edit_message(
 def rename_in_message(
     key: bytes, message_id: int, by: int, amends: int, renamed: int, fields: Members, config: Config
 ) -> Command:
-    """`by`: the pending rename's ID. `amends`, `renamed`: see `MessageChange`. Raises Refused if it is too long."""
+    """Return the edit that writes present account names into a message. Raises Refused if it becomes too long.
+
+    `by` is the ID of the pending rename. `MessageChange` describes `amends` and `renamed`.
+    """
     if len(fields["Message"].encode()) > config.message_size_max_bytes:
         raise Refused("message_too_long", "The new names make the message too long.")
     head = {"ID": message_id, "By": by, "Amends": amends, "Renamed": renamed}

@@ -29,7 +29,7 @@ class ReadersChanged(NamedTuple):
 
 
 class MessageDeleted(NamedTuple):
-    """Somebody deleted or moved it, or a restore found it missing."""
+    """A message was deleted or moved away, or a restore found it missing."""
 
     key: bytes
     id: int
@@ -87,7 +87,7 @@ class AccountCreated(NamedTuple):
 
 
 class AccountRenamed(NamedTuple):
-    """The journal has it too. No part has to handle it."""
+    """An account has a new name. The event is also noted in the journal, and no part is required to handle it."""
 
     account: int
 

@@ -311,7 +311,7 @@ class ChatState:
         return (added := self.externals.rooms.get(account)) is None or key in added
 
     def owns(self, account: int, key: bytes) -> bool:
-        """The one rule for who owns a room, private or public. An administrator is no owner for being one."""
+        """Whether the account owns the room, private or public. Being an administrator does not make it an owner."""
         if key in self.access.rooms:
             return self.access.role(key, account) is RoomRole.OWNER
         return account in self.owners.of(key)

@@ -107,11 +107,14 @@ class Account:
         """The log time at which an external account is disabled. 0: never. Set by `externals.py`."""
 
     def has_name(self, name: object) -> bool:
-        """Whether this is exactly its name, or a former one."""
+        """Whether `name` is exactly the account's present name or one of its former names."""
         return name == self.name or (type(name) is str and name in self.former)
 
     def wrote(self, message_id: int, fields: Mapping[str, Any]) -> bool:
-        """The one rule of authorship. In a message that is older than the account, its name meant somebody else."""
+        """Whether this account is the author of a message. All checks of authorship must use this.
+
+        In a message that is older than the account, the name belonged to somebody else.
+        """
         return self.id < message_id and self.has_name(fields.get("User")) and WITHOUT_ACCOUNT.isdisjoint(fields)
 
     @property
@@ -381,7 +384,7 @@ class Accounts(Part):
         return guard in self._by_skeleton or guard in self.reserved
 
     def are_free_for(self, account: Account, guards: Iterable[str]) -> bool:
-        """Whether no other account and no group has one of these skeletons."""
+        """Whether `account` may take a name with these skeletons: no other account and no group has one of them."""
         return all(self._by_skeleton.get(guard, account) is account and guard not in self.reserved for guard in guards)
 
     def is_taken(self, name: str) -> bool:
@@ -555,7 +558,7 @@ class Accounts(Part):
         self._alike = None
 
     def _unlist_name(self, account: Account) -> None:
-        """Its guards stay reserved."""
+        """Remove the account's present name from the lookup lists. Its skeletons stay reserved."""
         for guard in _missing_guards(account):
             self._typed[guard].remove(account)
             if not self._typed[guard]:
@@ -564,7 +567,7 @@ class Accounts(Part):
         self._alike = None
 
     def rename(self, account: Account, name: str, guards: tuple[str, ...]) -> None:
-        """The caller has checked `are_free_for`."""
+        """Give the account a new name, and keep the old one as a former name. Check `are_free_for` first."""
         self._unlist_name(account)
         self.add_former_name(account, account.name, account.guards)
         if name in account.former:
@@ -575,7 +578,7 @@ class Accounts(Part):
         self.revision += 1
 
     def add_former_name(self, account: Account, name: str, guards: tuple[str, ...]) -> None:
-        """The caller has checked `are_free_for`."""
+        """Reserve `name` as a former name of the account. Check `are_free_for` first."""
         self._by_skeleton |= dict.fromkeys(account.former.setdefault(name, guards), account)
         self._by_former_name[name] = account
         self._alike = None

@@ -33,7 +33,7 @@ _TOKEN = "zqxrenamed"
 
 
 def page_with_present_names(state: ChatState, page: bytes) -> bytes:
-    """`with_present_names` for a JSON array of messages, each with its `ID`."""
+    """Apply `with_present_names` to each message of a JSON array."""
     return orjson.dumps([with_present_names(state, each["ID"], each) for each in orjson.loads(page)])
 
 
@@ -69,12 +69,15 @@ def present_content(state: ChatState, item: Item) -> Content:
 
 
 def _may_learn_names(writer: Account | None) -> bool:
-    """An external writer must not learn the new name of somebody whose former name they guessed."""
+    """Whether former names in this writer's mentions may be replaced by present ones.
+
+    Not for an external person, who could learn somebody's new name by guessing the former one.
+    """
     return writer is None or not writer.is_external
 
 
 class _Names:
-    """What one account's names mean in a message whose stored form is that of the entry `version`."""
+    """Updates one account's names in a message that was last written by the entry `version`."""
 
     def __init__(self, state: ChatState, account: int, version: int) -> None:
         self._state, self._account = state, state.accounts.by_id[account]
@@ -102,7 +105,10 @@ class _Names:
         return fields
 
     def _text(self, message_id: int, stored: _Fields, text: str) -> str:
-        """`Mentions` lists only those who could read the room then, so the text may mention the account without it."""
+        """Return the text with its mentions of the account renamed.
+
+        The text may mention the account even if `Mentions` does not, which lists only those who could read the room.
+        """
         state, mentions = self._state, stored.get("Mentions", ())
         # The escape does not show. It keeps an edit or a later rename from taking a namesake for this account.
         text = _with_mentions(state, text, sorted(self._of_others.intersection(mentions)), r"\@{}".format)
@@ -112,7 +118,7 @@ class _Names:
         return text
 
     def _listed(self, names: list[str]) -> list[str]:
-        """A namesake leaves a list of accounts, in which the name would now mean this one."""
+        """Return a list of names with the account renamed, and without earlier holders of a name that it has taken."""
         return [self._account.name if name in self._former else name for name in names if name not in self._of_others]
 
     def _call_line(self, member: object) -> _Fields:
@@ -165,7 +171,7 @@ def _with_mentions(state: ChatState, text: str, names: list[str], replaced: Call
 
 @lru_cache(maxsize=64)
 def _candidates(names: tuple[str, ...]) -> re.Pattern[str]:
-    """Matches `@` and one of the names as people type it: in any case, with escapes, and with any quote or hyphen."""
+    """Return a pattern for `@` and one of the names, in any case, with escapes, and with any quote or hyphen."""
 
     def pattern(char: str) -> str:
         alike = next((each for each in ("'’‘`´", '"“”', "-‐‑–—", " \xa0") if char in each), char)

@@ -56,7 +56,10 @@ class EndRename(RenameAct, tag="end"):
 
 
 def rename(account: int, name: str, by: By) -> Command:
-    """It carries the name's skeletons, so that nodes with different Unicode versions do not diverge."""
+    """Return the command that renames an account.
+
+    It carries the name's skeletons, so that nodes with different Unicode versions do not diverge.
+    """
     return Rename(account, name, names.guards(name), by.account, by.address).command()
 
 
@@ -90,7 +93,7 @@ class Renames(Part):
         return bool(self._renamed or self.last_id)
 
     def meant(self, account: Account, name: object, index: int) -> bool:
-        """Whether a name that the entry `index` has written meant this account."""
+        """Whether `name` referred to this account at the log index `index`."""
         return account.has_name(name) and index >= self.acquired.get(account.id, {}).get(str(name), account.id)
 
     @command(KIND_RENAME, since_level=7)
@@ -142,7 +145,10 @@ class Renames(Part):
 
     @on(Requesting)
     def _delay_deletion(self, state: ChatState, requesting: Requesting) -> None:
-        """Without the account, its messages would stay under two names, and a purge could not tell them all."""
+        """Refuse to delete an account while its rename is pending.
+
+        Otherwise its messages would stay under two names, and a purge would miss some of them.
+        """
         given = requesting.given
         if isinstance(given, Delete) and given.account in self.pending:
             requesting.refusals.append("account_busy")

@@ -181,7 +181,7 @@ class ResetLink(NamedTuple):
 
 
 class ResetLinkMade(NamedTuple):
-    """An event."""
+    """An event: `by` has created a password reset link for `account`."""
 
     account: int
     by: int

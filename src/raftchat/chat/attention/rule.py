@@ -133,7 +133,7 @@ def is_read(state: ChatState, account: int, key: bytes, message_id: int, fields:
     """Whether the account has seen a message, in its room, its thread or the inbox."""
     if "ThreadOnly" in fields:
         if "Moved" in fields and state.threads.place(account, key, fields.get("Thread", 0)) is NO_PLACE:
-            return True  # A move is no news to those who have nothing to do with the thread.
+            return True  # A moved reply counts as read for those who take no part in its thread.
         return message_id <= thread_read_id(state, account, key, fields.get("Thread", 0))
     if "Moved" in fields and not state.moves.rows.is_unread(account, key, message_id):
         return True

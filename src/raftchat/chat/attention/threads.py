@@ -228,7 +228,7 @@ class Threads(TablePart, ThreadRows):
 
     @on(MessageMoved)
     def _carry(self, state: ChatState, moved: MessageMoved) -> None:
-        """Take people's choices along. Whoever had read the original has read the copy."""
+        """Copy a moved thread's followers and read marks to its new place. Who read the original has read the copy."""
         key, root, copy = moved.target, moved.target_thread, moved.copy
         old = self.get(moved.key, moved.thread) if moved.is_with_thread else None
         if old is None and not moved.is_reply:

@@ -159,7 +159,7 @@ def _looks_like_progress(key_size: int, body: bytes) -> bool:
 class BotPlaces(Part):
     member = "BotPlaces"
     # Rights are checked when an event is sent. An imported bot begins anew.
-    # A move is no event for bots.
+    # Bots are not told of moved messages.
     unaffected_by = (MessageMoved, ReadersChanged, Exported)
 
     def __init__(self, journal: Journal) -> None:

@@ -83,20 +83,20 @@ class Edge(NamedTuple):
 
 
 class Verbatim(NamedTuple):
-    """Code, a link or an escaped `@`."""
+    """An inline token whose content is not parsed as Markdown: a code span, a link or an escaped `@`."""
 
     token: re.Match[str]
     typed: str
 
     @property
     def code(self) -> str:
-        """Without its backticks. Empty if this is no code."""
+        """The text of a code span without its backticks, or "" for any other token."""
         code = self.token["code"] or ""
         return code[1:-1] if code[:1] == code[-1:] == " " and code.strip() else code
 
     @property
     def url(self) -> str:
-        """Where a link leads."""
+        """The URL of a link."""
         return (self.token["href"] or self.token["bracketed"] or self.typed).strip("<>")
 
 

@@ -381,7 +381,11 @@ class Conversation(TablePart):
 
     @on(MessageMoved)
     def _carry(self, state: ChatState, moved: MessageMoved) -> None:
-        """The copy's own rows get no stamp, because its `Post` frame shows them. A pin stays even beyond the limit."""
+        """Give a moved message's copy the original's reactions and pin, and add it to its new thread.
+
+        These rows need no change stamp, because the copy's `Post` frame shows them. The pin may exceed the room's
+        limit.
+        """
         old, copy, put = self._room_of(moved.key, moved.id), moved.copy, self.rows.put
         for tag, account, _ in list(self._all_rows.scan(old, moved.id, start=(FIRST_EMOJI,))):
             if account not in self._dead.accounts:

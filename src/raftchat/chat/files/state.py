@@ -190,7 +190,7 @@ class Files(TablePart):
 
     @on(AccountRenamed)
     def _outdate_avatars(self, state: ChatState, renamed: AccountRenamed) -> None:
-        """Clients get them by name."""
+        """Make clients reload the avatars if the renamed account has one, because they look avatars up by name."""
         self.pictures_revision += renamed.account in self.pictures
 
     @on(PolicyChanged)

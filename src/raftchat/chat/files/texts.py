@@ -115,7 +115,7 @@ class FileTexts(Part):
 
     @on(MessageMoved)
     def _enqueue_moved(self, state: ChatState, moved: MessageMoved) -> None:
-        """The entry with a file's text lies in its message's room, so a copy needs its own."""
+        """Queue a moved message's files for text extraction again, because extracted text is stored in the old room."""
         self._enqueue_all(state, moved.entry, moved.fields.get("Files"))
 
     def _enqueue_all(self, state: ChatState, post: Entry, files: Any) -> None:

@@ -1,1 +1,1 @@
-"""Handing over what one account looks after to others, as when its person leaves."""
+"""Handovers: passing an account's rooms, groups, hooks, reminders and tasks to others, as when its person leaves."""

@@ -1,4 +1,4 @@
-"""The entries of a handover (kind 161), and who has yet to be told of one. From feature level 7 on.
+"""The entries of a handover (kind 161), and the notices about it that are still to be sent. From feature level 7 on.
 
 An entry covers one room or the groups, and names what it passes on, so its work is bounded. It skips what is no longer
 the account's. So a handover that was cut off is finished by repeating it. The leader posts the notices
@@ -56,7 +56,7 @@ class HandOver(HandoverAct):
 
 
 class HandOverRoom(HandOver, tag="room"):
-    """Passes on the entry's room if the account alone owns it, and these things in it."""
+    """Hands over the listed hooks, reminders and tasks, and the entry's room if the account is its only owner."""
 
     in_room = True
     hooks: _Ids = msgspec.field(default_factory=list)
@@ -74,7 +74,7 @@ class HandoverTold(HandoverAct, tag="told"):
 
 
 class News(NamedTuple):
-    """What an heir has got from one account, and has not been told of."""
+    """A pending notice: what an heir has received from one account."""
 
     changed_at: Positive
     rooms: tuple[str, ...] = ()
@@ -137,7 +137,7 @@ class Handovers(Part):
 
     @on(Restored)
     def _forget_imported(self, state: ChatState, restored: Restored) -> None:
-        """An import disables all who had left the former chat, which is no news."""
+        """Drop the pending notices after an import, which disables everybody who had already left the former chat."""
         if restored.is_import:
             self.news.clear()
 

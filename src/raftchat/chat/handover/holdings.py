@@ -1,4 +1,4 @@
-"""What an account alone looks after, and who would get each thing if one person succeeded it.
+"""Finds the rooms, groups, hooks, reminders and tasks that depend on one account, and who would inherit each.
 
 Nobody enters a private room by a handover. What lies in a room that the successor cannot read goes to somebody who is
 in it. Private reminders, scheduled messages and the tasks and reminders of direct rooms are nobody else's business,
@@ -27,7 +27,7 @@ TASKS_LISTED_MAX = 10_000
 
 @dataclass(slots=True)
 class RoomHoldings:
-    """What the account has in one room. The lists hold IDs."""
+    """What an account would hand over in one room. The lists hold IDs."""
 
     is_sole_owner: bool = False
     hooks: list[int] = field(default_factory=list)
@@ -48,7 +48,7 @@ def owns_alone(state: ChatState, account: int, owners: Iterable[int]) -> bool:
 
 
 def is_live_reminder(item: Item) -> bool:
-    """Whether it is a reminder for a room that is still to come, unless its writer's account is disabled."""
+    """Whether the item is a room's reminder that is still due, or a recurring one that a disabled account stopped."""
     return bool(item.for_room) and (not item.failure or (item.failure == b"account_disabled" and bool(item.repeats)))
 
 
@@ -57,7 +57,10 @@ def groups_held(state: ChatState, account: int) -> list[Group]:
 
 
 def rooms_held(state: ChatState, account: int) -> dict[bytes, RoomHoldings]:
-    """By key, in order. It leaves out rooms in the trash, and hooks that a reset has suspended: a thief's, perhaps."""
+    """Return the account's holdings by room key, sorted.
+
+    Rooms in the trash are left out. So are hooks that a reset has suspended, since an intruder may have created them.
+    """
     held: dict[bytes, RoomHoldings] = {}
     directs = state.directs.people
     for key in (*state.access.of(account), *state.owners.rooms_of(state, account)):

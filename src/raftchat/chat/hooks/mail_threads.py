@@ -106,7 +106,7 @@ class MailThreads(TablePart):
 
     @on(MessageDeleted)
     def _forget_message(self, state: ChatState, deleted: MessageDeleted) -> None:
-        """A moved mail keeps its rows until its copy goes, because its answers still arrive in the old room."""
+        """Drop a deleted mail's rows. A moved mail keeps them until its copy is deleted: answers reach the old room."""
         if state.moves.redirect(deleted.key, deleted.id) is None:
             self._forget(deleted.key, deleted.id)
             for id, earlier in state.moves.rows.originals(deleted.key, deleted.id).items():

@@ -230,9 +230,9 @@ class Hooks(Part):
         return None
 
     def hand_over(self, state: ChatState, key: bytes, ids: Container[int], old: int, new: int) -> int:
-        """Let `new` be the creator of those of these hooks in a room that are `old`'s. Returns their number.
+        """Transfer the room's hooks with these IDs from the account `old` to `new`, and return how many changed.
 
-        They may exceed the limit of one account, which is only there to stop a program that runs wild.
+        This may exceed the limit for one account, which only exists to stop a runaway program.
         """
         hooks = [hook for hook in self.of_room(key) if hook.id in ids and hook.by == old]
         hooks = [hook for hook in hooks if not state.suspensions.has(GrantKind.HOOK, hook.id)]
@@ -298,7 +298,7 @@ class Hooks(Part):
             self._drop(hook)
 
     def move(self, hook: Hook, key: bytes, index: int) -> None:
-        """Let the hook serve another room from this entry on. An outgoing one sends nothing of that room's past."""
+        """Move the hook to the room `key`. An outgoing hook sends only the messages after the entry `index`."""
         self._by_room[hook.key].remove(hook)
         if not self._by_room[hook.key]:
             del self._by_room[hook.key]

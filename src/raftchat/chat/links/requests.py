@@ -66,7 +66,7 @@ def may_read_intranet(session: Session) -> bool:
 
 class PreviewRequests(Part):
     member = "PreviewRequests"
-    # A copy does not wait for a preview.
+    # No link preview is fetched for the copy of a moved message.
     unaffected_by = (MessageMoved, ReadersChanged, RoomRemoved)
 
     def __init__(self, journal: Journal) -> None:

@@ -76,7 +76,7 @@ class Changes(TablePart, ChangeRows):
 
     def change_refusal(self, state: ChatState, key: bytes, change: MessageChange) -> str | None:
         """Why a change of an existing message would have no effect."""
-        if change.renamed:  # Also in an archived room.
+        if change.renamed:  # A rename also amends the messages of archived rooms.
             is_current = (change.amends, change.renamed) == (self.version_of(change.id), state.renames.last_id)
             return None if is_current else "message_not_found"
         if change.amends and (
@@ -127,7 +127,7 @@ class Changes(TablePart, ChangeRows):
             self.quotas.charge(given.id, entry.index, charged_to(given.by, right_of(state, key, given)))
         if has_effect and deletes:
             state.tell(MessageDeleted(key, given.id, entry.index))
-        elif has_effect and given.renamed:  # To all other parts, the message is as it was.
+        elif has_effect and given.renamed:  # Other parts are not told, because a rename is no edit.
             state.renames.count(given)
         elif has_effect:
             state.tell(MessageEdited(given.id, given.new_bots, entry))

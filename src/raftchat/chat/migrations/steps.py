@@ -156,7 +156,7 @@ def _read_older_files(state: ChatState, raised: LevelRaised) -> None:
 
 
 def _make_creators_owners(state: ChatState, raised: LevelRaised) -> None:
-    """Only those who could change their room until now become its owner. Nobody else has been trusted with it."""
+    """Make the creator of each public room its owner, but only if they were allowed to change the room until now."""
     rights = state.member_rights
     for key, creator in sorted(rights.creators.items()):
         if rights.may_change_room(state, creator.account, key):

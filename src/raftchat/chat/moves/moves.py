@@ -127,7 +127,7 @@ class Moves(TablePart):
         yield from state.conversation.replies_after(order.key, order.id, order.last_id)
 
     def must_wait(self, state: ChatState, id: int, fields: dict[str, Any]) -> bool:
-        """Whether another job is about to change or delete a message, and would miss its copy."""
+        """Whether a message cannot be moved yet, because a purge, a streamed answer or a call is about to change it."""
         is_purged = any(purge.covers(id, fields) for purge in state.purges.by_id.values())
         return is_purged or id in state.answers.open or id in state.built_in_calls.lines
 
@@ -216,7 +216,7 @@ class Moves(TablePart):
             fields = fields_of(orjson.loads(b"{%b}" % post.value))
             id = fields["Moved"]["ID"]
         except ValueError, KeyError:
-            return None  # No version halts at a malformed post.
+            return None  # A malformed post must not halt the node.
         order = next((each for each in self.orders.values() if next(self.left_of(state, each), None) == id), None)
         if order is None or order.target != post.key or is_paused(state, order):
             return None
@@ -232,7 +232,7 @@ class Moves(TablePart):
         return MessageMoved(order.key, id, root, root == order.id, order.thread or post.index, fields, post)
 
     def apply(self, state: ChatState, moved: MessageMoved) -> None:
-        """Hand the original's reactions, files and all else to a copy that was just counted, and delete it."""
+        """Transfer the original's reactions, files and other data to its newly posted copy, and delete the original."""
         key, id, target, copy = moved.key, moved.id, moved.target, moved.copy
         order = self.orders[moved.thread if moved.is_with_thread else id]
         unread = unread_by(state, moved)

@@ -1,4 +1,4 @@
-"""What outlasts a move, as rows: where an old ID leads, and who had not read a message when it was moved."""
+"""The table rows that remain after a move: redirects from old IDs, and who had not read each moved message."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class UnreadCopy(NamedTuple):
 
 
 class MoveRows:
-    """All rows belong to a copy, and go with it."""
+    """Stores the redirects and unread marks of moved messages. Each row is removed with the copy that it is about."""
 
     def __init__(self, table: Table, dead: DeadRows) -> None:
         self._dead = dead
@@ -94,7 +94,8 @@ class MoveRows:
     def forget_below(self, key: bytes, below: int, budget: Budget) -> None:
         while budget and (row := next(self._originals.scan(key, stop=(below,)), None)):
             budget.spend(self.forget(key, row[0]))
-            self._originals.cut(key, stop=(row[0] + 1,))  # One range, which the next scan passes at once.
+            # A single range tombstone lets the next scan skip all these rows.
+            self._originals.cut(key, stop=(row[0] + 1,))
 
     def forget_accounts(self, accounts: Iterable[int], budget: Budget) -> None:
         for account in accounts:

@@ -39,14 +39,14 @@ def unread_by(state: ChatState, moved: MessageMoved) -> dict[int, bool]:
 
 
 def _forms_of_original(state: ChatState, moved: MessageMoved) -> list[rule.Fields]:
-    """Return the fields by which `rule.is_read` judges the original. The state cannot read them, but the copy tells."""
+    """Return the forms that the original's fields may have had, for `rule.is_read`. They are inferred from the copy."""
     shown: dict[str, object] = {"Moved": True} if state.moves.rows.originals(moved.key, moved.id) else {}
     if moved.thread == moved.id:
         return [shown]
     shown["Thread"] = moved.thread
     quiet = shown | {"ThreadOnly": True}
     if not moved.is_reply or moved.target in state.room_settings.restricted:
-        return [shown, quiet]  # Its new place decides on `ThreadOnly`, so it was either.
+        return [shown, quiet]  # The move has set `ThreadOnly` anew, so the original's value is unknown.
     return [quiet if "ThreadOnly" in moved.fields else shown]
 
 

@@ -196,7 +196,7 @@ class Access(Part):
                 state.lines.add(state, key, entry, LineKind.MADE_PRIVATE, by, as_admin=as_admin)
             state.signs.note_tokens(state, key, entry, members)
             for hook in state.hooks.of_room(key):
-                if hook.by in members:  # The others are about to end.
+                if hook.by in members:  # The hooks of those who are no members are about to be removed.
                     state.signs.note_hook(state, entry, hook)
 
     def _change(self, state: ChatState, entry: Entry, given: RoomAct) -> str | None:
@@ -266,7 +266,7 @@ class Access(Part):
         return None
 
     def _keep_owners(self, state: ChatState, key: bytes) -> None:
-        """Let those owners of a public room who stay in it own it as a private one."""
+        """When a public room becomes private, keep those of its owners who become members as owners."""
         for account in state.owners.of(key):
             if self.role(key, account) is not None:
                 self.set_role(key, account, RoomRole.OWNER)

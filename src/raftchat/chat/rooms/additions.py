@@ -51,7 +51,7 @@ def person_refusal(account: Account | None) -> str | None:
 
 
 class Additions(Part):
-    """Has no data: it changes that of `Access`, `MyRooms` and `Externals`."""
+    """Applies the entry that adds many people. It stores nothing, but changes `Access`, `MyRooms` and `Externals`."""
 
     unaffected_by = OF_EVERY_PART
 
@@ -84,7 +84,7 @@ class Additions(Part):
 
 
 def _add_to_private(state: ChatState, entry: Entry, by: int, ids: list[int]) -> list[int]:
-    """Returns those who were no members before."""
+    """Add the accounts to the entry's private room, and return those who were not members yet."""
     key = entry.key
     added = [id for id in ids if state.access.role(key, id) is None]
     state.access.add_members(state, key, entry, added, by)
@@ -93,7 +93,7 @@ def _add_to_private(state: ChatState, entry: Entry, by: int, ids: list[int]) -> 
 
 
 def _add_to_public(state: ChatState, entry: Entry, account: int) -> bool:
-    """Returns whether the account was not in the room before."""
+    """Add the account to the entry's public room, and return whether it was not in it yet."""
     if not state.may_read(account, entry.key):
         state.externals.add_to_room(state, entry, account, entry.key)
         return True

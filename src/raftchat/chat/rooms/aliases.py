@@ -51,7 +51,7 @@ class AliasAct(Requested, tag_field="Act"):
 
 
 class FreeAlias(AliasAct, tag="free"):
-    """The title no longer leads to the entry's room. The entry's principal is a manager of the room."""
+    """Removes a former title from the aliases of the entry's room. The principal is an owner or an administrator."""
 
 
 class ImportAlias(AliasAct, tag="import"):
@@ -85,7 +85,7 @@ def is_name_in_use(state: ChatState, key: bytes) -> bool:
 
 
 def names_and_titles(state: ChatState) -> Iterator[tuple[str, bytes]]:
-    """Yield the address of each name and present title, with its room. It visits all rooms, so no entry may often."""
+    """Yield the address of each room's name and present title, with the room. Too slow to call for every entry."""
     keys = {*state.rooms, *state.my_rooms.created, *state.access.rooms, *state.expired_rooms.keys}
     for key in keys.union(state.room_settings.of).difference(state.directs.people):
         yield address(key.decode()), key
@@ -116,7 +116,7 @@ def undisputed_titles(state: ChatState) -> list[bytes]:
 
 
 class Aliases(Part):
-    """A room's aliases end with its settings, of which `SettingsOfRooms` tells."""
+    """Maps present and former titles to their rooms. `SettingsOfRooms` drops a room's aliases with its settings."""
 
     member = "Aliases"
     unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored)
@@ -145,7 +145,10 @@ class Aliases(Part):
         return self.room_titled(name.decode(errors="replace"))
 
     def refusal(self, state: ChatState, key: bytes, title: str) -> str | None:
-        """Return why a title cannot become an alias of the room, or None. Of other rooms' names, it tries the usual."""
+        """Return the error code that keeps a title from becoming the room's alias, or None.
+
+        It is compared with other rooms' names only in its usual spellings.
+        """
         if not (wanted := address(title)) or (holder := self._rooms.get(wanted)) == key:
             return None
         spellings = {title.encode(), wanted.encode(), wanted.replace("-", " ").encode()} - {key}
@@ -183,7 +186,7 @@ class Aliases(Part):
             return self.claim(state, key, given.title, entry.index)
         if self._rooms.get(wanted := address(given.title)) != key:
             return None
-        # An import has no session, and takes back a present title that several rooms have.
+        # Only an import, which has no session, may free a present title. It does so if several rooms share one.
         if given.session is not None and address(state.room_settings.get(key).title) == wanted:
             return "title_in_use"
         del self._rooms[wanted], self._titles[key][wanted]

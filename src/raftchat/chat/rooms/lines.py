@@ -38,7 +38,7 @@ _IMPORTED = 256
 
 
 class LineKind(IntEnum):
-    """The values are stored. The API and exports have the names, in lower case."""
+    """What a line reports. The numbers are stored, and the API and exports use the names in lower case."""
 
     ENTERED = 1
     """`by` became a member by their own act."""
@@ -90,7 +90,7 @@ class Line(NamedTuple):
 
 
 class ImportLine(Value):
-    """Its key is the room's. A line of an account has an empty one."""
+    """Writes an imported line. The entry's key is the room's, or empty for a line of an account."""
 
     kind, in_room = KIND_LINE, None
     at: Positive
@@ -125,7 +125,7 @@ def account_key(account: int) -> bytes:
 class Lines(TablePart):
     member = "Lines"
     spaces = range(106, 108)
-    # An export asks `described` itself, because it knows what its reader may see.
+    # An export calls `described` itself, because only it knows which names its reader may see.
     unaffected_by = tuple(event for event in OF_EVERY_PART if event not in (RoomRemoved, AccountDeleted))
 
     def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
@@ -234,7 +234,11 @@ class Lines(TablePart):
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
-        """Its ID stays in the lines of rooms, and names nobody. Or deleting it would hide that it has read a room."""
+        """Remove a deleted account's own lines.
+
+        The lines of rooms keep its ID, without a name. Otherwise deleting an account would hide that it has read a
+        room.
+        """
         self._forget(account_key(deleted.account))
 
     def _forget(self, key: bytes) -> None:

@@ -43,13 +43,13 @@ class MergeAct(Requested, tag_field="Act", kw_only=True):
 
 
 class BringPeople(MergeAct, tag="people"):
-    """Those of these accounts that are still in the entry's room come to the other, with their stars and sections."""
+    """Adds those of these accounts that are still in the entry's room to the target, with their stars and sections."""
 
     accounts: Annotated[list[Positive], msgspec.Meta(max_length=PEOPLE_PER_ENTRY)]
 
 
 class FinishMerge(MergeAct, tag="finish"):
-    """Brings the hooks and the place among the default rooms, and archives the entry's room."""
+    """Moves the hooks and the place among the default rooms to the target, and archives the entry's room."""
 
 
 def refusal(state: ChatState, key: bytes, into: bytes, by: int) -> str | None:
@@ -62,7 +62,7 @@ def refusal(state: ChatState, key: bytes, into: bytes, by: int) -> str | None:
             return "room_direct"
         if not (is_admin or state.owns(by, each)):
             return "owner_only"
-    # An administrator could else lead a private room's hooks to a room that they read.
+    # Otherwise an administrator could redirect a private room's hooks to a room that they can read.
     if key in state.access.rooms and state.access.role(key, by) is None:
         return "merge_from_outside"
     if key == into:
@@ -92,7 +92,7 @@ def merged_into(state: ChatState, key: bytes) -> bytes | None:
 
 
 class Merging(Part):
-    """It has no data of its own: the line tells where a room went."""
+    """Applies the entries of a merge. It stores nothing: a line in the merged room names the target."""
 
     unaffected_by = OF_EVERY_PART
 
@@ -137,7 +137,7 @@ def _bring_people(state: ChatState, entry: Entry, given: BringPeople, into: byte
 def _finish(state: ChatState, entry: Entry, given: MergeAct, into: bytes) -> None:
     key = entry.key
     for hook in state.hooks.of_room(key):
-        if state.may_read(hook.by, into):  # It acts with its creator's rights.
+        if state.may_read(hook.by, into):  # A hook acts with its creator's rights.
             state.hooks.move(hook, into, entry.index)
             state.signs.note_hook(state, entry, hook)
     if into not in state.access.rooms:

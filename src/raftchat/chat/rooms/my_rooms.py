@@ -362,7 +362,7 @@ class MyRooms(TablePart, RecordRows):
             self.created[key] = back.past(created_ms)
 
     def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
-        """Row by row: "Appeared" has one for each room, and the process would keep the memory of them all."""
+        """Load this part from a snapshot row by row. Parsed at once, the rows of all rooms would bloat the process."""
         if self.member in document:
             rows = {name: elements(document, self.member, name) for name in ("Accounts", "Appeared", "Created")}
             self.load_summary(rows, state)

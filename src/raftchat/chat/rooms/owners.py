@@ -39,7 +39,7 @@ KIND_OWNER = 160
 
 
 class SetOwner(Requested):
-    """Makes an account an owner of the entry's public room, or ends that."""
+    """Adds an account to the owners of the entry's public room, or removes it."""
 
     kind, in_room = KIND_OWNER, True
     account: Positive
@@ -74,7 +74,7 @@ class Owners(Part):
         return bool(self._by_room)
 
     def of(self, key: bytes) -> Mapping[int, int]:
-        """By account ID, the log time since which it owns the room. A room in the trash keeps its owners."""
+        """Return the room's owners by account ID, each with the time since when. A room in the trash keeps them."""
         return self._by_room.get(key, {})
 
     def rooms_of(self, state: ChatState, account: int) -> list[bytes]:
@@ -129,14 +129,14 @@ class Owners(Part):
 
     @on(RoomCreated)
     def _make_creator_owner(self, state: ChatState, created: RoomCreated) -> None:
-        """A name that still has owners or settings belongs to an earlier room, which is not its creator's to take."""
+        """Make the creator of a new room its owner, unless an earlier room of that name has left owners or settings."""
         key, is_fit = created.entry.key, not unfit_owner(state.accounts.by_id.get(created.account))
         if rules.OWNERS_OF_PUBLIC_ROOMS.holds(state) and is_fit and not (self.of(key) or key in state.room_settings.of):
             self.add(key, created.account, created.entry.time_ms)
 
     @on(ReadersChanged)
     def _forget_private_room(self, state: ChatState, changed: ReadersChanged) -> None:
-        """Those of its owners who stay in it are its owners in `access.py` now."""
+        """Forget the owners of a room that has become private. From now on `access.py` stores who owns it."""
         if changed.members is not None:
             self._forget_room(changed.key)
 

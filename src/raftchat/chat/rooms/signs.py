@@ -105,7 +105,10 @@ def _rooms_of(state: ChatState, account: int) -> list[bytes]:
 
 
 def _alert(state: ChatState, entry: Entry, account: int, alert: Alert, by: int) -> None:
-    """A command on a server sends none: it mostly sets a program up, and its operator reads everything anyway."""
+    """Send the account a security alert, unless the change came from a command on a server.
+
+    Such a command usually sets up a program, and its operator can read everything anyway.
+    """
     if by > 0:
         state.tell(Alerting(account, alert, entry, "", str(by)))
 

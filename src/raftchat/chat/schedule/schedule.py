@@ -175,12 +175,12 @@ class Schedule(TablePart):
         return None
 
     def hand_over(self, state: ChatState, entry: Entry, item: Item, heir: int) -> bool:
-        """Make a room's reminder the heir's, and resume it if it had failed. False if the room has no place for it."""
+        """Transfer a room's reminder to the heir, resuming a failed one. Return False if the room has too many."""
         if item.failure and self._lacks_place(item, item.key):
             return False
         content = self.rows.content(item.id)
         new = item._replace(account=heir, changed_at=entry.index, failure=b"", is_told=0)
-        for digest in content.file_sizes():  # Or they would be released between the removal and the new item.
+        for digest in content.file_sizes():  # Otherwise removing the old item would release its files.
             state.files.keep(digest)
         self._remove(state, item)
         self._store(state, new, content)
@@ -294,7 +294,7 @@ class Schedule(TablePart):
 
     @on(MessageMoved)
     def _carry_reminders(self, state: ChatState, moved: MessageMoved) -> None:
-        """A scheduled reply stays as it is. At its time it follows the move, like any late reply."""
+        """Point the reminders of a moved message at its copy. A scheduled reply follows the move when it is posted."""
         for item in self.rows.reminders_of(moved.key, moved.id):
             if state.may_read(item.account, moved.target):
                 self._replace(item, item._replace(key=moved.target, saved_id=moved.copy))

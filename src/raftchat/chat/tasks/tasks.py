@@ -190,7 +190,7 @@ class Tasks(TablePart):
         return task._replace(is_done=True, reopened_at=0) if given.state == "done" else task
 
     def hand_over(self, state: ChatState, entry: Entry, id: int, old: int, new: int) -> bool:
-        """Assign a task of the entry's room to `new` without a notice, if it is open and `old`'s. Returns whether."""
+        """Reassign an open task of the entry's room from `old` to `new`, without a notice. Return whether it did."""
         key, task = entry.key, self.rows.get(entry.key, id)
         if task is None or task.is_done or task.assignee != old:
             return False
@@ -281,7 +281,10 @@ class Tasks(TablePart):
 
     @on(MessageMoved)
     def _carry(self, state: ChatState, moved: MessageMoved) -> None:
-        """A reply cannot be a task. The copy's `Post` frame shows its task, so it needs no stamp."""
+        """Give a moved message's task to its copy, unless the copy is a reply, which cannot be a task.
+
+        The task needs no change stamp, because the copy's `Post` frame shows it.
+        """
         if moved.is_reply or (task := self.rows.get(moved.key, moved.id)) is None:
             return
         assignee = task.assignee if task.is_done or state.may_read(task.assignee, moved.target) else 0

@@ -45,7 +45,7 @@ _Accounts = Annotated[list[Positive], msgspec.Meta(max_length=USERS_MAX)]
 
 
 class SetGroup(Requested):
-    """What is left out stays. Without accounts and owners, it removes the group."""
+    """Sets a group's people, its owners, or both. An omitted list is kept. Omitting both removes the group."""
 
     kind = KIND_GROUP
     name: Filled
@@ -66,7 +66,7 @@ def set_group(name: str, accounts: Iterable[int] | None, owners: Iterable[int] |
 class Group(NamedTuple):
     name: Filled
     guards: _Guards
-    """As an account's."""
+    """The skeletons of its name, which no account or other group may have."""
     accounts: tuple[Positive, ...]
     owners: tuple[Positive, ...] = ()
 

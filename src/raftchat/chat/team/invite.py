@@ -25,7 +25,7 @@ MEMBER_LIFETIME_MS = MEMBER_DAYS_MAX * 86_400_000
 
 
 def member_may_add_to(state: ChatState, account: int, room: str, *, external: bool) -> bool:
-    """Whether a member may bring people into this room: they own it, or it is public and those are not external."""
+    """Whether a member may invite to this room. Its owners may, and anybody may invite colleagues to a public room."""
     key = room.encode()
     return state.owns(account, key) or not (external or key in state.access.rooms)
 

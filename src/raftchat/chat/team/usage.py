@@ -1,4 +1,4 @@
-"""Whether the chat is used: the day on which each person was last active, and two figures for each month (UTC).
+"""Usage statistics: each person's last active day, and the active people and messages of each month (UTC).
 
 A person is *active* when they read, join or leave a room, since that writes an entry anyway. Posts cost nothing here:
 the rooms count them, and the first activity of a month notes where that count stands. So what programs post before
@@ -47,7 +47,7 @@ def day_of(time_ms: int) -> int:
 
 
 def day_text(day: int) -> str:
-    """Such as `2027-01-31`."""
+    """Format a day since 1970 like `2027-01-31`."""
     return (_EPOCH + timedelta(day)).isoformat()
 
 
@@ -57,7 +57,7 @@ def parse_day(text: str) -> int:
 
 
 def month_of(day: int) -> str:
-    """Such as `2027-01`."""
+    """Return the month of a day since 1970, such as `2027-01`."""
     return day_text(day)[:7]
 
 
@@ -68,7 +68,7 @@ class Figures(NamedTuple):
 
 
 class ImportUsage(Value):
-    """Replaces what the import's own entries have counted."""
+    """Sets the imported usage statistics, in place of what the import's own entries have counted."""
 
     kind = KIND_IMPORT_USAGE
     months: dict[MonthName, Figures]
@@ -116,7 +116,7 @@ class Usage(Part):
             self._months[month] = self._months[month]._replace(people=self._months[month].people + 1)
 
     def note_removed(self, messages: int) -> None:
-        """Call it when `Rooms.message_count` falls. These messages still count for the month of their posting."""
+        """Keep removed messages counted in the month of their posting. Call it when `Rooms.message_count` falls."""
         if self._months:
             self._counted -= messages
 
@@ -141,7 +141,7 @@ class Usage(Part):
 
     @on(TimeSetBack)
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
-        """What a wrong clock has dated later counts for the present month."""
+        """After the clock was set back, move the activity that it had dated in the future to today and this month."""
         today, months = day_of(back.to_ms), self.months(state)
         self.last_days = {account: min(day, today) for account, day in self.last_days.items()}
         if next(reversed(months), "") > (present := month_of(today)):

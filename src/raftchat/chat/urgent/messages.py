@@ -190,7 +190,7 @@ def _looks_like_ring(key_size: int, body: bytes) -> bool:
 class UrgentMessages(Part):
     member = "Urgent"
     # An export has only the message's own `Urgent`.
-    # A copy rings nobody.
+    # Moving an urgent message does not ring anybody again.
     unaffected_by = (
         MessageMoved,
         Exported,
