@@ -34,7 +34,7 @@ OPEN = """async ({ hash, row }) => {
 
 
 def import_team(cluster: Cluster, path: Path) -> None:
-    """Every third room is private."""
+    """Import a team of `SIZE` people and as many rooms, of which every third is private."""
     people = [f"person{n}x{n * 7919 % SIZE}" for n in range(SIZE)]
     lines: list[dict[str, object]] = [{"Export": 1, "Opened": True}]
     lines += ({"Account": name, "DisplayName": name.title(), "Email": f"{name}@example.org"} for name in people)

@@ -73,7 +73,7 @@ def wanted_pages(
 
 
 def _machine_zone() -> tzinfo:
-    """Return this machine's time zone by its name, which the pages state. Raises UsageError if it has none."""
+    """Return this machine's time zone. Raises UsageError if it has no name that the pages could state."""
     name = os.environ.get("TZ", os.path.realpath(_ZONE_LINK)).removeprefix(":").rpartition("zoneinfo/")[2]
     if fitted_time_zone(name):
         return zone_named("UTC" if name == "Etc/UTC" else name)

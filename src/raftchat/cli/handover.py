@@ -1,4 +1,4 @@
-"""What `raft-chat user disable` says and does about the things that an account alone looks after."""
+"""The part of `raft-chat user disable` that hands over an account's rooms, groups, hooks, reminders and tasks."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ _COUNTED = {"Hooks": "hook", "Reminders": "reminder", "Tasks": "open task"}
 
 
 def hand_over(url: str, name: str, successor: str) -> None:
-    """Hand over, and print who has got what. Raises RequestFailed."""
+    """Hand the account's holdings to the successor, and print who got what. Raises RequestFailed."""
     answer = api.send(url, f"{api.user_path(name)}/handover", "POST", {"To": successor})
     holdings = api.require_object(url, answer, "Rooms", "Groups")
     for room in holdings["Rooms"]:
@@ -23,7 +23,7 @@ def hand_over(url: str, name: str, successor: str) -> None:
 
 
 def report_left_behind(url: str, name: str) -> None:
-    """Print what a disabled account still holds. Nothing if that cannot be asked, as after disabling oneself."""
+    """Print what a disabled account still holds. Print nothing if the request fails, as after disabling oneself."""
     try:
         holdings = api.require_object(url, api.ask(url, f"{api.user_path(name)}/holdings"), "Rooms", "Groups")
     except api.RequestFailed:

@@ -227,7 +227,7 @@ def _members(url: str, name: str) -> list[dict[str, Any]]:
 
 @contextmanager
 def _not_for_public(url: str, name: str, instead: str) -> Iterator[None]:
-    """Adding or removing a member gets the same answer for a public room as for a missing one. Raises RequestFailed."""
+    """Turn `room_not_found` for a public room into a RequestFailed that points to the command `instead`."""
     try:
         yield
     except api.RequestFailed as error:

@@ -173,7 +173,7 @@ def disable(url: str, name: str, successor: str | None, take_hooks: bool, delete
     if successor and (take_hooks or delete_messages):
         raise click.UsageError("--successor also hands over the hooks. Use it without the other options.")
     path = api.user_path(name)
-    if successor:  # It comes first, so that the hooks miss no post.
+    if successor:  # Hand over before disabling, so that the hooks miss no post.
         with api.exit_on_error():
             handover.hand_over(url, name, successor)
     with api.exit_on_error(), lookalikes.hints(url, user=name), grants.reported(url, name, "disable"):

@@ -101,7 +101,7 @@ class TeamCalls(PlainCalls):
         return {group["Name"]: tuple(group.get("Owners", ())) for group in await self._get("/team/groups")}
 
     async def set_group(self, name: str, users: Iterable[str] | None, *, owners: Iterable[str] | None = None) -> None:
-        """Create a group, or replace its people or owners. With neither, remove it, which its owners may not."""
+        """Create a group, or replace its people or owners. With both None, remove it, which takes an administrator."""
         path = f"/team/groups/{segment(name)}"
         if users is None and owners is None:
             await self._request("DELETE", path)

@@ -11,13 +11,16 @@ from raftchat.import_export.new_log import NewLog
 
 
 def add_aliases(log: NewLog, rooms: Iterable[tuple[bytes, Room]], lose: Lose) -> None:
-    """Call it after the rooms' settings, by which the first room with a title has got it as an alias."""
+    """Register the imported rooms' titles as aliases.
+
+    Call it after importing the rooms' settings, which gives each title to the first room that has it.
+    """
     log.apply()
     state = log.state
     exported = [(key, title) for key, room in rooms for title in map(fitted_title, room.aliases) if address(title)]
     undisputed, holders = set(undisputed_titles(state)), {key for key, _ in exported}
     titles = {key: each.title for key, each in state.room_settings.of.items() if address(each.title)}
-    # An export that lists a room's aliases has settled who holds which. Other titles are settled as at an upgrade.
+    # Aliases that an export lists are kept. Other titles become aliases only if no other room claims them.
     given_away = {address(title) for _, title in exported}
     settled = [
         (key, title)

@@ -19,10 +19,10 @@ from raftchat.import_export.passwords import private_opener
 
 
 class DiskHost:
-    """An archive's `Host`."""
+    """The `Host` of an archive that a command writes. It reads uploaded files from the disk or the bucket."""
 
     def __init__(self, files: ExportedFiles, folder: str) -> None:
-        """`folder`: for a file that is fetched from the bucket. /tmp may be too small."""
+        """Files from the bucket are buffered in `folder`, because /tmp may be too small."""
         self._files, self._folder = files, folder
 
     async def pause(self) -> None:

@@ -1,4 +1,4 @@
-"""The lines of rooms and accounts (`chat/rooms/lines.py`) in an export, and their way back in."""
+"""Exports and imports the lines of rooms and accounts (`chat/rooms/lines.py`)."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def _message_up_to(state: ChatState, reader: _log.LogReader, key: bytes, last_id
 
 
 def add_lines(log: NewLog, staging: Staging, roster: Roster, history: History, lose: Lose) -> None:
-    """Call it after the messages. A line that several exports have is written once."""
+    """Import the lines, each once even if several exports have it. Call it after importing the messages."""
     first_source: dict[object, int] = {}
     for source, line in staging.items(Line):
         where = line.room or line.account

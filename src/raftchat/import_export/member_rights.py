@@ -45,7 +45,10 @@ def add_member_rights(log: NewLog, staging: Staging, roster: Roster, lose: Lose,
 
 
 def _add_owners(log: NewLog, staging: Staging, roster: Roster, lose: Lose, *, trusts_creators: bool) -> None:
-    """Name the owners of public rooms. `trusts_creators`: an export of version 0.6.0 or older has `Rooms` on."""
+    """Import the owners of public rooms.
+
+    With `trusts_creators`, creators become owners too. That is for an export of 0.6.0 or older with `Rooms` on.
+    """
     named = [(source, member.room, member.user) for source, member in staging.items(Member) if member.owner]
     for source, room in staging.items(Room):
         named += [(source, room.ref, owner) for owner in room.owners]

@@ -184,7 +184,7 @@ class Room:
 
 @dataclass(slots=True)
 class Line:
-    """Of the room with this `ref`, or else of the account with this name."""
+    """A line (`chat/rooms/lines.py`) of the room whose `ref` is `room`, or else of the account named `account`."""
 
     room: str
     account: str

@@ -29,7 +29,7 @@ from raftchat.transcript.writer import Outcome, Transcript
 
 
 class Wanted(NamedTuple):
-    """What the user has asked for. Names are as they were typed."""
+    """The rooms, people and period to export, with names as the user typed them."""
 
     zone: tzinfo
     rooms: Sequence[str] = ()
@@ -64,7 +64,7 @@ async def _write(transcript: Transcript, files: ExportedFiles, destination: str)
     if files.has_bucket:
         digests_of = state.files.references.digests_of
         files.expect({digest for room in transcript.rooms for id in room.ids for digest in digests_of(room.key, id)})
-    # Progress is told in bytes, so a message counts with the usual size of one.
+    # Progress is reported in bytes, so each message counts with the average message size.
     size_bytes = sum(room.bytes for room in state.rooms.values()) // max(1, sum(r.count for r in state.rooms.values()))
     total, done = sum(len(room.ids) for room in transcript.rooms), 0
 

@@ -10,7 +10,7 @@ from raftchat.import_export.staging import Staging
 
 
 def add_usage(log: NewLog, staging: Staging, roster: Roster) -> None:
-    """Call it after the last message and read mark, which would otherwise count as use of the new chat.
+    """Import the usage statistics. Call it after all messages and read marks, or those would count as activity.
 
     Of several exports, each month gets the highest figures, because they may be of the same team.
     """

@@ -493,6 +493,7 @@ class _RecordingSource:
             self._noted = True
             self.post_bytes = sum(run.bytes for run in runs if run.kind == KIND_POST)
             self.erasing = sum(len(run.indexes) for run in runs if may_erase(run.kind))
-            self.erasing += sum(is_of_copy(each) for run in runs for each in run.principals)  # It deletes its original.
+            # A copy deletes its original.
+            self.erasing += sum(is_of_copy(each) for run in runs for each in run.principals)
             self.memberships = sorted(index for run in runs if run.kind == KIND_MEMBERSHIP for index in run.indexes)
         return runs

@@ -23,7 +23,7 @@ class Copy(NamedTuple):
 
 class Files:
     def __init__(self, host: Host, target: Target, size_max_bytes: int) -> None:
-        """`size_max_bytes`: of all files together; 0: no limit."""
+        """`size_max_bytes` limits the total size of the files. 0 means no limit."""
         self._host, self._target, self._size_max_bytes = host, target, size_max_bytes
         self._size_bytes = 0
         self.copies: dict[str, Copy] = {}
@@ -33,7 +33,7 @@ class Files:
         self.over_limit: set[str] = set()
 
     async def copy(self, file: Attachment) -> Copy | None:
-        """Copy a file, unless that was done before. None: it is now among `missing` or `over_limit`."""
+        """Copy a file into the transcript, once. Return None if it is unreadable or over the size limit."""
         if (digest := file["Hash"]) in self.copies or digest in self.missing:
             return self.copies.get(digest)
         if 0 < self._size_max_bytes < self._size_bytes + file["Size"]:

@@ -1,4 +1,4 @@
-"""Words a room's lines for a transcript: who entered or left, and what was moved or merged."""
+"""Turns a room's lines into sentences for a transcript: who entered or left, and what was moved or merged."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Renders a message's Markdown as HTML, by the web client's rules. Its own characters always stay text."""
+"""Renders a message's Markdown as HTML, by the web client's rules. HTML in a message is always escaped."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def _direction(text: str) -> str:
 
 class Markdown:
     def __init__(self, mentioned: Collection[str] = (), emoji: Mapping[str, str] = {}) -> None:
-        """`emoji`: the URLs of the team's own, by name."""
+        """`emoji` maps the names of the team's custom emoji to their URLs."""
         self._mentioned, self._emoji = {name.casefold() for name in mentioned}, emoji
         if "all" in self._mentioned:
             self._mentioned.update(_EVERYBODY)
@@ -58,7 +58,7 @@ class Markdown:
     def _blocks(self, parts: Iterator[str]) -> str:
         """Render the blocks up to the end of the present quote or item."""
         done: list[str] = []
-        end = ""  # Of the open list or table.
+        end = ""  # The closing tag of the open list or table.
 
         def begin(start: str = "", its_end: str = "") -> None:
             nonlocal end

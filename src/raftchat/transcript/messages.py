@@ -30,12 +30,15 @@ class Signature(NamedTuple):
 
 class Messages:
     def __init__(self, history: History, names: Names, words: Catalog, host: Host, files: Files, top: str) -> None:
-        """`top`: the way from a room's page to the top folder."""
+        """`top` is the relative path from a room's page to the transcript's top folder."""
         self._history, self._state, self._names, self._words = history, history.state, names, words
         self._host, self._files, self._top = host, files, top
 
     async def html(self, key: bytes, post: Post, day: str, answered: Signature | None = None) -> str:
-        """Render a message, and copy its files. `day`: of the heading above it. `answered`: the reply it quotes."""
+        """Render a message, and copy its files.
+
+        `day` is the date in the heading above it, and `answered` is the reply that it quotes.
+        """
         parts = [self._header(post, day)]
         if answered:
             name, time = isolated_html(answered.user), self._names.time_html(answered.time_ms, on_day=day)

@@ -1,4 +1,4 @@
-"""Words the people, rooms and times of a transcript for its reader."""
+"""Formats the names of people and rooms, and times, for a transcript's reader."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _DAY_MS = 86_400_000
 
 
 class Audience(NamedTuple):
-    """Whom a transcript is for."""
+    """The language, time zone and rights of a transcript's reader."""
 
     words: Catalog
     zone: tzinfo
@@ -29,7 +29,7 @@ class Audience(NamedTuple):
 
 
 class Names:
-    """Its methods return plain text, unless their names end with `html`."""
+    """Formats people, rooms and times. Methods return plain text, unless their names end with `html`."""
 
     def __init__(self, state: ChatState, audience: Audience) -> None:
         self._state, self._audience, self._words = state, audience, audience.words
@@ -38,7 +38,7 @@ class Names:
         return self._audience.people is None or account.id in self._audience.people
 
     def display_name(self, account: Account | None) -> str:
-        """Empty if there is none, or it adds nothing to the account's name."""
+        """Return the account's display name, or "" if it has none, is hidden from the reader, or equals its name."""
         if account is None or not self.sees(account):
             return ""
         name = self._state.profiles.of(account.id).display_name
@@ -65,14 +65,14 @@ class Names:
         return self._words.t("Private room") if key in self._state.access.rooms else self._words.t("Public room")
 
     def local(self, time_ms: int) -> datetime:
-        # No zone may carry the last possible time into the year 10000.
+        # Stay a day below the latest time, or a zone's offset could reach the year 10000.
         return datetime.fromtimestamp(min(time_ms, TIME_MAX_MS - _DAY_MS) // 1000, self._audience.zone)
 
     def day(self, time_ms: int) -> str:
         return self.local(time_ms).date().isoformat()
 
     def time(self, time_ms: int, *, on_day: str = "") -> str:
-        """The date is left out if it is `on_day`."""
+        """Format a time like `2027-01-31 09:30`, without the date if that is `on_day`."""
         local = self.local(time_ms)
         return f"{local.date()} {local.hour:02}:{local.minute:02}".removeprefix(f"{on_day} ")
 

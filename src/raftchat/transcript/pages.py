@@ -24,7 +24,7 @@ class Page(NamedTuple):
 
 
 class Written(NamedTuple):
-    """A room whose pages are done."""
+    """A room whose pages have been written, as the first page lists it."""
 
     key: bytes
     is_whole: bool
@@ -88,7 +88,10 @@ class Pages:
         return f'<div class="links">{links}</div>' if links else ""
 
     def about(self, scope: Scope, messages: int, files: Files, now_ms: int, *, is_single: bool) -> str:
-        """Say what the transcript holds, and what it lacks. `is_single`: it stands below its only room's heading."""
+        """Return the HTML that says what the transcript holds and lacks.
+
+        With `is_single`, it stands below the heading of the transcript's only room.
+        """
         words, names, choice = self._words, self._names, self._choice
         facts = {
             words.t("Team"): self._state.team.name and isolated_html(self._state.team.name),

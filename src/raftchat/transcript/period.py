@@ -18,7 +18,7 @@ _NO_END_MS = 1 << 62
 
 
 class BadPeriod(ValueError):
-    """Its text says what to type instead."""
+    """A date or period cannot be parsed. The message says what to type instead."""
 
 
 class Period(NamedTuple):

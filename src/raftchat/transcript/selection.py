@@ -37,7 +37,7 @@ _ID_BITS = 48
 
 
 class Reader(Protocol):
-    """The part of `_log.LogReader` that is needed."""
+    """The methods of `_log.LogReader` that a transcript uses."""
 
     def mapped(self, last_index: int) -> list[Mapped]: ...
     def entries(self, first_index: int, last_index: int, max_bytes: int = ...) -> Sequence[Entry]: ...
@@ -63,7 +63,7 @@ class Choice(NamedTuple):
 
 
 class Chosen(NamedTuple):
-    """What a transcript has of one room."""
+    """The messages and lines of one room that a transcript includes."""
 
     key: bytes
     is_whole: bool
@@ -96,7 +96,7 @@ class History:
         return self.state.time_corrections.dated_ms(index, time_ms, self.state.applied_time_ms)
 
     def written_ms(self, post: Post) -> int:
-        """Return when a message was written. That of a moved one is before it was posted to its room."""
+        """Return when a message was written. For a moved message, that is the time of its original."""
         return self.dated_ms(post["ID"], post.get("Moved", post)["PostedAt"])
 
 
@@ -152,7 +152,7 @@ class Selection:
     def _ids_in_period(self, key: bytes) -> Iterator[Sequence[int]]:
         """Yield batches that have all of the room's messages of the period, and perhaps others."""
         after, end = self._first_from(key, self._times.start) - 1, self._first_from(key, self._times.stop)
-        if self._state.time_corrections:  # Then times do not rise with IDs.
+        if self._state.time_corrections:  # After a clock correction, times do not rise with IDs.
             after, end = 0, self._last_index + 1
         while ids := self._above(key, after, _IDS_AT_ONCE, end - 1):
             yield from batched(ids, BATCH, strict=False)

@@ -36,7 +36,7 @@ class Outcome(NamedTuple):
 
 
 class Transcript:
-    """Call `choose`, and then `write`. Both raise the log's read errors, and those of the host."""
+    """Builds one transcript: call `choose`, then `write`. Both raise the log's read errors and the host's errors."""
 
     def __init__(self, history: History, host: Host, choice: Choice, scope: Scope, audience: Audience) -> None:
         self.history, self.audience, self.choice, self.host, self._scope = history, audience, choice, host, scope
@@ -65,7 +65,10 @@ class Transcript:
         files_max_bytes: int = 0,
         on_progress: Callable[[int], None] = lambda messages: None,
     ) -> Outcome:
-        """`on_progress` gets the number of messages that were done since its last call."""
+        """Write all pages and files to `target`, and close it.
+
+        `on_progress` gets the number of messages that were written since its last call.
+        """
         files, is_single = Files(self.host, target, files_max_bytes), len(self.rooms) == 1 and not self.choice.people
         messages = Messages(self.history, self.names, self.audience.words, self.host, files, "" if is_single else "../")
         written, pages = list[Written](), None
@@ -81,7 +84,7 @@ class Transcript:
 
 class _RoomPages:
     def __init__(self, transcript: Transcript, target: Target, room: Chosen, number: int) -> None:
-        """`number`: 0 for a transcript's only room, whose first page is kept for `as_index`."""
+        """`number` counts the rooms from 1. It is 0 if there is only one, whose first page becomes `index.html`."""
         self._transcript, self._target, self._room, self._number = transcript, target, room, number
         self._names, self._words, self._frame = transcript.names, transcript.audience.words, transcript.pages
         self._lines, self._pages, self._parts = deque(room.lines), list[Page](), list[str]()

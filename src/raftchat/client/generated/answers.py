@@ -1787,7 +1787,7 @@ class TeamRoom:
     archived: bool = False
     announcements: bool = False
     owners: tuple[str, ...] = ()
-    """Without disabled accounts."""
+    """The room's owners, except disabled ones."""
     people: int = 0
     """How many are in the room, without bots and disabled accounts."""
     messages: int = 0

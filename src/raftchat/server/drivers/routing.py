@@ -98,7 +98,10 @@ class Resource:
         return response
 
     def _may_lack_title(self, request: Request) -> bool:
-        """Whether to catch up first. A handler finds the room of a title before it waits for anything."""
+        """Whether the path's room may be a title that this worker has not applied yet, so that it must catch up.
+
+        The handler cannot do that: it resolves the title before it waits for anything.
+        """
         services = self._services
         try:
             name = services.room_of_segment(request.path_params["room"].encode("latin-1"))

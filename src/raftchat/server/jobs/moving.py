@@ -131,6 +131,6 @@ class Moving:
         parent = state.moves.redirect(order.key, served.get("ReplyTo", 0))
         is_there = parent is not None and state.conversation.root_of(order.target, parent.copy) == order.thread
         reply_to = parent.copy if parent and is_there else order.thread
-        # Those who may not post in an announcement room must not get into it by a move.
+        # A move must not put replies into an announcement room's main view, where their authors may not post.
         is_quiet = "ThreadOnly" in served or order.target in state.room_settings.restricted
         return {"ReplyTo": reply_to, "Thread": order.thread, "ThreadOnly": is_quiet}

@@ -37,7 +37,7 @@ class Renaming:
         self._postponed = Postponed(services.faults, services.clock_s, "renaming an account in its messages")
 
     async def run(self) -> None:
-        """For one worker of each node."""
+        """Finish pending renames whenever this node leads. One worker of each node runs this."""
         while True:
             await asyncio.sleep(_POLL_S)
             while leads(self._services) and (account := self._next()):
@@ -86,7 +86,7 @@ class Renaming:
         return due
 
     def _amendment(self, one: Found, rename_id: int) -> Command | None:
-        """None if the message is gone, or has the present names."""
+        """Return the edit that gives a message the present names, or None if it is gone or has them already."""
         replica, config = self._services.replica, self._services.config
         state, stored = replica.state, replica.fields_in_log(one.key, one.id)
         if stored is None or (present := with_present_names(state, one.id, stored)) == stored:

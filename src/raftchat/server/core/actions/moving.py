@@ -115,7 +115,10 @@ def _require_possible(services: Services, room: bytes, given: BeginMove) -> None
 
 
 def _begin_threads(services: Services, room: bytes, id: int, target: bytes, reply_to: int) -> None:
-    """Make the people of both threads follow now, as at a first reply. Later they would find the copies unread."""
+    """Make the people of both threads followers before the move, as a first reply would.
+
+    If they began to follow later, the copies would be unread for them.
+    """
     conversation, following = services.replica.state.conversation, Following.of(services)
     with reading():
         if any(conversation.replies_after(room, id, 0)):

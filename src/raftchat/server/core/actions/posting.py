@@ -78,7 +78,7 @@ class RefusedUnlessRepeated(Problem):
 
 
 class ThreadMoved(RefusedUnlessRepeated):
-    """A reply that has passed the checks at its thread's new place. `first_answer` posts it there."""
+    """Raised for a reply to a moved thread that is allowed at the new place. `first_answer` posts it there."""
 
     def __init__(self, room: bytes, target: bytes, value: bytes) -> None:
         super().__init__(Problem("thread_moved", REPLY_THERE), room, repeatable(value))
@@ -293,7 +293,7 @@ def _require_right(services: Services, session: Session | None, room: bytes) -> 
 
 
 def _refuse_merged(services: Services, session: Session | None, room: bytes) -> None:
-    """Raises Problem `room_archived` that says where the room went. A token for some rooms learns no other's name."""
+    """Raise Problem `room_archived` if the room was merged. It names the target only if the session sees that."""
     if services.replica.state.room_settings.is_archived(room):
         with reading():
             into = merged_into(services.replica.state, room)

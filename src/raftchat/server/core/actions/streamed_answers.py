@@ -54,7 +54,8 @@ async def start_answer(
     if sum(answer.bot == bot for answer in services.replica.state.answers.open.values()) >= OPEN_MAX:
         raise Problem("too_many_answers")
     if reply is not None and services.replica.state.moves.redirect(room, reply.parent) is not None:
-        raise Problem("thread_moved", posting.REPLY_THERE)  # Its further pieces would name the wrong room.
+        # Do not follow the move, because the answer's further pieces would still name the old room.
+        raise Problem("thread_moved", posting.REPLY_THERE)
     _require_fit(services, text)
     new = NewPost(Draft(_shown(text), members={"Streaming": OPEN}), reply)
     posted = await posting.post(services, writer, room, new, key)

@@ -1,4 +1,4 @@
-"""Tells that a room's lines have changed, and who has had a way into one's own account."""
+"""The WebSocket feed that announces changes to the lines of a room, and new lines of the socket's account."""
 
 from __future__ import annotations
 

@@ -53,7 +53,7 @@ class MemberRightsFeed(AccountFeed):
 
     def applied(self, applied: Slice) -> None:
         accounts = {change.account for change in applied.events(OwnerChanged)}
-        # A room goes into the trash or comes back.
+        # Moving a room to the trash, or restoring it, changes what its owners own.
         accounts.update(*(self._services.replica.state.owners.of(each.key) for each in applied.events(AccessChanged)))
         if any(applied.events(kind) for kind in (SwitchesSet, ExternalChanged)):
             accounts.update(self._by_account)

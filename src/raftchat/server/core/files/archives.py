@@ -98,13 +98,13 @@ class ArchiveResponse(Response):
     """What it sends, for the server's log."""
 
     def __init__(self, services: Services, session: Session, allowance: Allowance, name: str) -> None:
-        """`name`: of the file, in ASCII."""
+        """`name` is the download's file name, in ASCII."""
         super().__init__()
         self.services, self.session, self._allowance, self._name = services, session, allowance, name
         self._slices = TimeSlices(services.clock_s)
 
     async def prepare(self) -> None:
-        """Do what may still refuse the request with a Problem."""
+        """Prepare the archive before the response begins. This is the last chance to refuse it with a Problem."""
 
     async def fill(self, target: Target) -> None:
         raise NotImplementedError

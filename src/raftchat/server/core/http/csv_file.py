@@ -22,14 +22,14 @@ def format_parameter(about_csv: str) -> Json:
 
 
 def json_or_csv(schema: Any, description: str = "OK") -> Json:
-    """The route's `answers`."""
+    """Return the `answers` of a route that responds with JSON of this schema, or with CSV."""
     answers = api.answer(schema, description)
     answers["200"]["content"]["text/csv"] = {"schema": {"type": "string"}}
     return answers
 
 
 def wants_csv(query: Query) -> bool:
-    """Raises Problem `invalid_query`."""
+    """Whether the query has `format=csv`. Raises Problem `invalid_query` for an unknown format."""
     if (form := query.text("format") or "json") not in ("json", "csv"):
         raise Problem("invalid_query", "format must be json or csv.")
     return form == "csv"

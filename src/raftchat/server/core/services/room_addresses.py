@@ -73,7 +73,8 @@ async def rooms_called(services: Services, session: Session | None, names: list[
 def may_be_new_title(services: Services, session: Session | None, name: bytes) -> bool:
     """Whether a worker that lags should catch up, because another node may just have given a room this title.
 
-    Where posts begin rooms, they are spared that wait until there is a title. The log refuses one that meets the first.
+    If posts can create rooms and no room has a title yet, nobody waits. The log refuses a post that races with the
+    first title.
     """
     state, key = services.replica.state, room_called(services, session, name)
     if not state.aliases and services.auth != "required":
@@ -143,7 +144,7 @@ def title_has_come_free(services: Services, session: Session | None, key: bytes,
 
 
 def _taken(services: Services, session: Session | None, text: str, holder: bytes) -> str:
-    """Return who has a name or title, and the remedy. It tells nothing more of a room that the session does not see."""
+    """Return the error text for a name or title that `holder` has. It names that room only if the session sees it."""
     state, name = services.replica.state, holder.decode()
     if not services.visibility.would_see(session, holder):
         return f"{text!r} belongs to a private room, or to one in the trash. Choose another."

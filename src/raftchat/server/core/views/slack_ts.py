@@ -75,7 +75,10 @@ def _message_at(replica: Replica, room: bytes, us: int) -> int | None:
 
 
 def parent_of(replica: Replica, room: bytes, thread_ts: str) -> int | None:
-    """A live or moved message to reply to in that thread, which outlives its first. Raises the log's read errors."""
+    """Return a live or moved message of the thread to reply to, even if its first message is gone.
+
+    Raises the log's read errors.
+    """
     first = message_of(replica, room, thread_ts)
     if first is None or replica.stored_fields(room, first) is not None or replica.state.moves.redirect(room, first):
         return first

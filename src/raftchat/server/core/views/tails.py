@@ -200,7 +200,7 @@ class Tails:
         tail.changed.update(others)
         moves = self._replica.state.moves
         for copy in moves.rows.copies_between(key, floor, last_id) if key in moves.targets else ():
-            tail.put(copy, SKIPPED, ())  # The state knows for whom it is unread.
+            tail.put(copy, SKIPPED, ())  # `MoveRows` tracks for whom a copy is unread.
         return tail
 
     def _note_changes(self, applied: Slice) -> None:

@@ -92,7 +92,7 @@ async def _add_people(services: Services, request: Request) -> Response:
 
 
 def _named(services: Services, name: str) -> Account:
-    """Raises Problem, which names the account, if it cannot be added."""
+    """Return the account of this name. Raises a Problem that names it if it cannot be added to a room."""
     state = services.replica.state
     account = state.accounts.resolve(name) if len(name) <= services.config.name_size_max_bytes else None
     if refusal := person_refusal(account):

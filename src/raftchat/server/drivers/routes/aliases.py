@@ -44,7 +44,7 @@ async def _free_title(services: Services, request: Request) -> Response:
     await services.require_level(rules.TITLES_ARE_ADDRESSES.since_level)
     require_current(services, writer.session)
     state = services.replica.state
-    # The answer would confirm a guess at a private room's title.
+    # Any other answer would let an outsider confirm a guessed title of a private room.
     if services.visibility.is_hidden(writer.session, key) or not (state.is_listed(key) or state.aliases.of(key)):
         raise Problem("room_not_found")
     if title := next((each for each in state.aliases.of(key) if address(each) == wanted), None):

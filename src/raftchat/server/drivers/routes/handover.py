@@ -109,7 +109,7 @@ async def _hand_over(services: Services, request: Request) -> Response:
     if groups:
         await commit_account_change(services, caller.session, HandOverGroups(account.id, successor, *by).command())
     for key, held in rooms_held(state, account.id).items():
-        if not may_inherit(state, successor):  # That may have changed during the last entry.
+        if not may_inherit(state, successor):  # The successor may have been disabled meanwhile.
             raise Problem("successor_unfit")
         heir = heir_of(state, account.id, key, successor)
         rooms.append(_shown(state, key, held, heir))

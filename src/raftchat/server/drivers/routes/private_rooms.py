@@ -133,7 +133,8 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
             "keep_invalid", 'Keep needs "Private":true: everybody can read a public room.', kind="invalid_body"
         )
     session = session_of(scope)
-    if not (private or create):  # Whoever may mean a new room must learn that the name is a title.
+    # A request that may create a room takes the name literally, and is refused if it is a title.
+    if not (private or create):
         key = room_called(services, session, key)
     require_room(session, key)
     if services.auth == "open" and (private or not create):
@@ -278,7 +279,7 @@ async def _put_room_member(services: Services, request: Request) -> Response:
 
 async def _set_role_in_public(services: Services, request: Request, key: bytes, role: RoomRole | None) -> Response:
     session, state = session_of(request.scope), services.replica.state
-    if role is None:  # Whoever adds a member in this way takes the room for private.
+    if role is None:  # Without a role, the caller has mistaken the room for a private one.
         raise Problem("room_not_found", 'This room is public, so it has no members. "Role":"owner" names an owner.')
     by = (await room_manager(services, caller_of(request.scope), key)).by
     if (account := state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:

@@ -50,7 +50,7 @@ async def _rename(services: Services, request: Request) -> Response:
     administrator(services, caller_of(request.scope))
     name = (await read_shape(request, services.config, NewAccountName)).name
     by, account = await admin_and_account(services, request)
-    # The log does not know the guards that older accounts lack.
+    # Older accounts lack some stored skeletons, so applying the entry would miss a lookalike of their names.
     if services.replica.state.accounts.guards(name) not in (None, account):
         raise Problem("name_taken")
     await commit_account_change(services, session_of(request.scope), rename(account.id, name, by))

@@ -94,7 +94,8 @@ async def _put_settings(services: Services, request: Request) -> Response:
         and not writer.session.account.is_admin
         and state.member_rights.may_change_room(state, writer.session.account.id, key)
     ):
-        await services.require_level(rules.OWNERS_OF_PUBLIC_ROOMS.since_level)  # That makes its creator its owner.
+        # Reaching that feature level makes the room's creator its owner.
+        await services.require_level(rules.OWNERS_OF_PUBLIC_ROOMS.since_level)
     manager = await room_manager(services, writer, key)
     require_current(services, writer.session)  # If nothing changes, no entry checks the token again.
     if not state.is_listed(key) or state.access.is_vacant(key):

@@ -128,5 +128,6 @@ class _Sending(ArchiveResponse):
         super().require_right()
         if not self.services.visibility.sees(self.session, self._key):
             raise Problem("room_not_found")
-        if self.services.replica.state is not self._transcript.history.state:  # It knows no later deletions.
+        # The state was replaced, and the transcript's old one would miss later deletions.
+        if self.services.replica.state is not self._transcript.history.state:
             raise problems.unreadable()

@@ -229,7 +229,7 @@ def _shown(services: Services, account: Account) -> AccountWithSessions:
 
 
 def _last_active_on(state: ChatState, account: Account) -> str | UnsetType:
-    """A login counts too, so that most people have a day right after the upgrade that began to record them."""
+    """Return the account's last active day. Logins count too, since activity before the upgrade was not recorded."""
     logins = (day_of(each.created_ms) for each in account.sessions.values() if each.kind is SessionKind.LOGIN)
     day = max((state.usage.last_days.get(account.id, -1), *logins))
     return UNSET if day < 0 else day_text(day)

@@ -79,7 +79,10 @@ class OutgoingHooks(Kind[Hook]):
         return 0 if room is None else (awaited_answer(self._services, hook) or room.last_id + 1) - 1
 
     def search(self, hook: Hook, cursor: int) -> tuple[int, int | None]:
-        """Skips messages that are gone, were moved here, or lack the hook's word."""
+        """Return the hook's new cursor, and its next message to send or None.
+
+        It skips messages that are gone, were moved here, or lack the hook's word.
+        """
         replica, key = self._replica, hook.key
         if (room := replica.state.room(key)) is None:
             return cursor, None

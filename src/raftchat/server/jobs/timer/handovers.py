@@ -41,7 +41,7 @@ def _lines(news: News, words: Markdown) -> str:
 
 
 def heir_text(name: str | None, news: News, words: Markdown) -> str:
-    """`name`: of the former holder, or None if that account is deleted."""
+    """Return the notice that tells an heir what they got from the account `name`, which is None if it is deleted."""
     if name is None:
         head = words.t("You have taken these over from a deleted account:")
     else:
@@ -65,7 +65,7 @@ class HandoverNotices:
         """The news at the last look. A handover takes many entries, and its notice waits until they have ended."""
 
     async def run(self) -> None:
-        """For one worker of each node."""
+        """Post the due notices whenever this node leads. One worker of each node runs this."""
         failure = ""
         while True:
             await asyncio.sleep(_LOOK_S)

@@ -98,7 +98,10 @@ class EditedFrames:
     def _of_move(
         self, old_id: int, moved: Redirect, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None
     ) -> list[tuple[bytes, bytes]]:
-        """Return both frames of a copy's entry. The first has the index before it, so no resume skips the second."""
+        """Return the `Deleted` and the `Post` frame of a moved message.
+
+        The deletion gets the index before the copy's, so a client that resumes between the two still gets the post.
+        """
         found = []
         if (name := _name_of(moved.key, names, floor_of)) is not None:
             deletion = b'{"RoomName":%b,"Deleted":{"ID":%d,%b' % (name, old_id, end_of_move_deletion(moved.copy))

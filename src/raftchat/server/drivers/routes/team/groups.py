@@ -116,12 +116,12 @@ async def _put_group(services: Services, request: Request) -> Response:
     else:
         await manager.audit(services, "set group", name, values)
         await commit_account_change(services, caller.session, change.command(), principal=manager.principal())
-    group = state.groups.named(name) or groups.Group(name, (), ())  # Somebody else may have removed it at once.
+    group = state.groups.named(name) or groups.Group(name, (), ())  # Somebody else may have removed it meanwhile.
     return json_response(services, Group(name, names_of(state, group.accounts), names_of(state, group.owners) or UNSET))
 
 
 def _administrator_unless_owner(services: Services, caller: Caller, group: groups.Group | None) -> Manager | None:
-    """Return None for an owner of the group who is no administrator. Raises Problem for those who are neither."""
+    """Require an administrator or an owner of the group. Return the administrator, or None for a mere owner."""
     session = caller.session
     if session is None or session.account.is_admin or session.rooms is not None or session.account.is_external:
         return cluster_manager(services, caller)

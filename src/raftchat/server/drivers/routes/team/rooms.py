@@ -35,7 +35,7 @@ class TeamRoom(Shape):
     private: bool
     archived: bool
     announcements: bool
-    owners: Annotated[list[str], Rule("Without disabled accounts.")]
+    owners: Annotated[list[str], Rule("The room's owners, except disabled ones.")]
     people: Annotated[int, Rule("How many are in the room, without bots and disabled accounts.")]
     messages: int
     title: str | UnsetType = UNSET
@@ -63,7 +63,7 @@ async def _get_team_rooms(services: Services, request: Request) -> Response:
 
 
 async def _rooms(services: Services, request: Request) -> AsyncIterator[TeamRoom]:
-    """Raises Problem if the caller's right ends meanwhile."""
+    """Yield all rooms but direct ones and the trash. Raises Problem if the caller stops being an administrator."""
     slices, state = TimeSlices(services.clock_s), services.replica.state
     count_public = await _public_counter(state, slices)
     for key in sorted(
