@@ -11,7 +11,7 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import device, register
 
 
-def test_lines_stand_among_the_messages_and_the_owner_cannot_miss_an_administrator(
+def test_page_shows_membership_lines_and_warns_the_owner_of_an_administrator(
     new_context: NewContext, node: Node
 ) -> None:
     register(node, "ada", Role="admin")

@@ -14,7 +14,7 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import device
 
 
-def test_a_thread_is_moved_and_open_tabs_drafts_and_old_links_follow(new_context: NewContext, node: Node) -> None:
+def test_open_tabs_drafts_and_old_links_follow_a_moved_thread(new_context: NewContext, node: Node) -> None:
     ben = Colleague(node, "Ben")
     ben.say("Who has the key to the cellar?")
     page = as_ada(new_context().pages[0], node)

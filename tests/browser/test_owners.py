@@ -13,7 +13,7 @@ def choose(page, name, item):
 
 
 def check(page, name):
-    """Look at the page wide, and at the width of a phone."""
+    """Check the page's looks at a desktop's width and at a phone's."""
     wide = page.viewport_size
     for size, suffix in ((PHONE["viewport"], "phone"), (wide, "wide")):
         page.set_viewport_size(size)
@@ -30,7 +30,7 @@ def team(node):
     return administer
 
 
-def test_lead_runs_an_announcement_room_and_a_group(new_context, node):
+def test_member_manages_their_own_announcement_room_and_group(new_context, node):
     administer = team(node)
     administer("PUT", "/team/member-rights", Invites=True)
     bob = visit_as(new_context().pages[0], node, "bob")

@@ -17,7 +17,7 @@ OLD, NEW = "quentin", "noor"
 
 
 def expect_old_name_gone(page: Page) -> None:
-    """In texts and in attributes."""
+    """Expect the old name in none of the page's texts and attributes."""
     page.wait_for_function(
         "(old) => !document.documentElement.outerHTML.toLowerCase().includes(old)", arg=OLD, timeout=15000
     )

@@ -11,7 +11,7 @@ from tests.support.browser.page import room_link
 from tests.support.nodes.cluster import Node
 
 
-def test_titles_lead_to_their_room_until_freed_and_a_merge_counts_new_readers(page: Page, node: Node) -> None:
+def test_page_reaches_a_room_by_its_titles_until_they_are_freed(page: Page, node: Node) -> None:
     def put(path: str, **body: object) -> None:
         expect(page.request.put(f"{node.url}/rooms/{path}", data=body, headers={"Origin": node.url})).to_be_ok()
 

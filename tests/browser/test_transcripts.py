@@ -25,7 +25,7 @@ def test_exported_pages_load_nothing_from_elsewhere_and_run_no_script(new_contex
     files = [talk.file(name, content.encode()) for name, content in contents.items()]
     root = talk.say("ada", f"{SCRIPT} [x](javascript:alert(1)) https://example.org/{'long' * 50}")
     talk.say("bob", ATTACK, to=root, Files=[*files, talk.file(f"{ATTACK}.gif", PIXEL) | {"Alt": ATTACK}])
-    with ThreadPoolExecutor() as thread:  # Playwright's event loop occupies this one.
+    with ThreadPoolExecutor() as thread:  # Run it in another thread, because Playwright's event loop occupies this one.
         thread.submit(talk.export, "--person", "ada", "--from", "2023", "--to", "today").result()
 
     context, asked = new_context(offline=True, **PHONE), []

@@ -9,7 +9,7 @@ const message = (ID) => ({ ID, PostedAt: at(ID) });
 const line = (ID, Kind, more = {}) => ({ ID, Kind, At: at(ID), By: "bob", ...more });
 const whole = (...ids) => ({ messages: ids.map(message), hasOlder: false, hasNewer: false });
 
-test("a line stands after the messages up to its ID, and is left out beyond an end that has more", () => {
+test("a line is placed after the messages up to its ID, and is left out beyond the loaded ones", () => {
   const lines = [line(1, "left"), line(10, "left"), line(30, "left")];
   const places = (part) => runsOf(lines, part).map(({ after }) => after);
   assert.deepEqual(places(whole(10, 20)), [0, 10, 20]);

@@ -41,7 +41,7 @@ def content(message: dict[str, Any]) -> list[Any]:
 
 
 @pytest.mark.parametrize("replies", [60, pytest.param(500, marks=pytest.mark.deep)])
-def test_a_thread_moves_whole_while_people_answer_and_the_leader_is_killed(three_nodes: Cluster, replies: int) -> None:
+def test_thread_moves_completely_despite_new_replies_and_a_killed_leader(three_nodes: Cluster, replies: int) -> None:
     leader, (survivor, other) = three_nodes.leader(), three_nodes.followers()
     zoe, yan, eve = (account(leader, name) for name in ("zoe", "yan", "eve"))
     ask(leader, eve, "POST", "/rooms/support", {"Message": "Ask here."})

@@ -47,7 +47,7 @@ class Movers(Office):
         return self.ask("GET", f"/rooms/{room}/messages/{id}", token or self.zoe).json()
 
     def replies(self, root: int, room: str = "b") -> list[dict[str, Any]]:
-        """Oldest first."""
+        """Return the thread's replies, oldest first."""
         ids = self.worker.call(lambda: list(self.state.conversation.replies(room.encode(), root)))
         return [self.get(id, room) for id in ids]
 

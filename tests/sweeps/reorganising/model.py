@@ -90,7 +90,7 @@ class Team:
         getattr(self, name)()
 
     def _did(self, person, method, path, **body):
-        """The answer if the request succeeded, which is never false, or else None."""
+        """Send a request as this person. Return its answer (True if that is empty), or None if it was refused."""
         answer = self.site.ask(method, path, person.token, body or None)
         if not answer.is_success:
             return None
@@ -193,7 +193,7 @@ class Team:
             self._learn_readers(room, is_private=room.members is None)
 
     def _learn_readers(self, room, is_private):
-        """Who stays when a room is opened or closed is not this test's subject. The lists of members must tell it."""
+        """Take a room's readers from its list of members. Who stays when its privacy changes is tested elsewhere."""
         if is_private:
             listed = {each["User"] for each in self._did(self.admin, "GET", f"/rooms/{room.name}/members")}
             room.members, room.externals = {each for each in self.people if each.name in listed}, set()

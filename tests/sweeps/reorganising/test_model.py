@@ -21,7 +21,7 @@ OF_OPERATORS = ("compact", "restore", "export_and_import")
 
 @pytest.fixture
 def play(tmp_path, monkeypatch):
-    """`play(seed, rounds)`. A round is some acts and one of an operator's, each followed by the check."""
+    """Return `play(seed, rounds)`. Each round checks the model after 40 random acts, and after an operator's act."""
     teams = []
     monkeypatch.setattr(renaming, "leads", lambda _: any(team.may_amend for team in teams))
     monkeypatch.setattr(renaming, "_POLL_S", 0.005)
@@ -49,13 +49,13 @@ def play(tmp_path, monkeypatch):
 
 @pytest.mark.sampled
 @pytest.mark.parametrize("seed", sample(range(6), 2, "reorganising"))
-def test_reorganising_shows_nobody_more_and_keeps_each_author(play, seed):
+def test_random_reorganising_leaks_nothing_and_keeps_each_author(play, seed):
     play(seed, rounds=3)
 
 
 @pytest.mark.deep
 @pytest.mark.parametrize("seed", [*range(10, 22), *fresh_seeds(20)])
-def test_long_reorganising_shows_nobody_more_and_keeps_each_author(play, seed):
+def test_long_random_reorganising_leaks_nothing_and_keeps_each_author(play, seed):
     """A failed test has its seed in its name. Put it here to repeat it."""
     play(seed, rounds=7)
 

@@ -108,7 +108,7 @@ class Scene(Company):
 
 @pytest.fixture
 def new_scene(tmp_path_factory, monkeypatch):
-    """Each call ends the scene before it."""
+    """Return a function that closes the previous scene and builds a new one."""
     with contextlib.ExitStack() as stack:
 
         def begin():
@@ -186,7 +186,7 @@ def test_each_route_is_in_exactly_one_list():
     assert len(listed) == len(set(listed))
 
 
-def test_the_walk_finds_the_secrets_for_a_member(new_scene):
+def test_walk_over_all_routes_finds_the_secrets_when_run_as_a_member(new_scene):
     scene = new_scene()
     routes = (route for route, _ in declared_routes() if route.method == "GET" and route.request not in NOT_SENT)
     paths = (path for route in routes for path, _ in requests_of(scene, route, "den", "bob"))

@@ -39,7 +39,7 @@ def test_a_snapshot_with_two_direct_rooms_of_the_same_people_is_refused() -> Non
         ChatState.decode(orjson.dumps(document))
 
 
-def test_the_appearances_of_rooms_are_loaded_without_parsing_all_at_once() -> None:
+def test_loading_a_snapshot_with_many_rooms_needs_little_extra_memory() -> None:
     chat = Chat()
     chat.do(raise_level(3))
     chat.state.my_rooms.appeared = {b"dm-%024d" % number: 1000 + number for number in range(5000)}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from tests.support.server.closed_team import founded
 
 
-def test_commands_take_a_title_free_a_former_one_and_merge(tmp_path):
+def test_room_commands_accept_titles_free_them_and_merge_rooms(tmp_path):
     with founded(tmp_path) as team:
         operator = team.operator
         operator.done("room", "set", "hall", "--title", "Sales / EMEA")

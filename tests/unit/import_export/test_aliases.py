@@ -10,7 +10,7 @@ def aliases_after(folder, *rooms):
     return {name: room["Aliases"] for name, room in out.rooms.items() if "Aliases" in room}, out.report
 
 
-def test_import_keeps_former_titles_and_who_holds_a_shared_one(tmp_path):
+def test_import_keeps_the_aliases_that_the_export_lists(tmp_path):
     rooms = [
         {"Room": "a", "Title": "Team"},
         {"Room": "b", "Title": "Team", "Aliases": ["Apollo", "Team"]},
@@ -19,7 +19,7 @@ def test_import_keeps_former_titles_and_who_holds_a_shared_one(tmp_path):
     assert aliases_after(tmp_path, *rooms)[0] == {"b": ["Apollo", "Team"], "c": ["Once"]}
 
 
-def test_import_settles_titles_without_aliases_as_an_upgrade_does(tmp_path):
+def test_imported_title_becomes_no_alias_if_another_room_has_it_as_name_or_title(tmp_path):
     rooms = [{"Room": name, "Title": title} for name, title in zip("abcd", ("Team", "team", "A", "Mine"), strict=True)]
     assert aliases_after(tmp_path, *rooms)[0] == {"d": ["Mine"]}
 

@@ -7,7 +7,7 @@ from tests.support.storage.exports import Outcome, exported, lines
 AT = "2024-05-01T10:00:00.000Z"
 
 
-def test_lines_keep_their_places_and_targets_and_the_import_adds_none(tmp_path):
+def test_import_and_export_keep_the_lines_of_rooms_and_accounts_unchanged(tmp_path):
     def post(room, id, text):
         return {
             "RoomName": room,

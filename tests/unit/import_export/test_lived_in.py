@@ -196,7 +196,7 @@ def test_the_switch_for_messages_on_devices_moves_with_the_team(team, is_on):
     assert state.team_settings.current.keep_on_devices is is_on
 
 
-def test_figures_by_month_move_with_the_team_and_the_import_itself_counts_for_nothing(team):
+def test_export_and_import_leave_the_usage_statistics_unchanged(team):
     team.do(ImportUsage({"2020-01": Figures(2, 30)}, [(team.ids["bob"], 18_262)]).command())
     state = team.moved()[1]
     assert state.usage.months(state) == {"2020-01": (2, 30)}

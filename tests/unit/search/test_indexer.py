@@ -68,7 +68,7 @@ def test_provisional_run_is_not_written_again_while_only_uncommitted_entries_wai
 
 
 @pytest.mark.slow
-def test_provisional_runs_go_on_after_one_that_too_many_words_have_ended_early(tmp_path: Path) -> None:
+def test_indexer_catches_up_after_a_provisional_run_hits_the_word_limit(tmp_path: Path) -> None:
     history = History(tmp_path, 1 << 22, 1 << 22)
     for first in range(0, 200_000, 4000):
         history.post(" ".join(map(str, range(first, first + 4000))))

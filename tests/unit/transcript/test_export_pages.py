@@ -29,7 +29,7 @@ def talk(tmp_path):
     return Talk(tmp_path)
 
 
-def test_person_gets_their_direct_rooms_and_threads_with_the_other_side_and_nothing_else(talk):
+def test_export_of_a_person_has_only_their_direct_rooms_and_threads(talk):
     with_bob, without = talk.direct("ada", "bob"), talk.direct("bob", "cyd")
     talk.on("2030-02-28T23:59")
     earlier = talk.say("ada", "SECRET before the period")
@@ -60,7 +60,7 @@ def test_person_gets_their_direct_rooms_and_threads_with_the_other_side_and_noth
     assert "Replies to a message from outside this period" in talk.page("rooms/1-1.html").text_content()
 
 
-def test_person_inherits_nothing_from_a_deleted_namesake(talk):
+def test_export_of_a_person_has_nothing_of_a_deleted_namesake(talk):
     talk.say("cyd", "of the first")
     talk.say("bob", "to the first", talk.direct("bob", "cyd"))
     talk.do(accounts.delete(talk.ids["cyd"], ADMIN))
@@ -184,7 +184,7 @@ def test_file_that_a_browser_would_run_becomes_text(name, head, is_renamed):
     assert harmless_name(name, head) == name + ".txt" * is_renamed
 
 
-def test_mistakes_are_named_and_leave_nothing_behind(talk):
+def test_export_with_a_wrong_option_names_the_mistake_and_writes_nothing(talk):
     talk.private(b"board", "ada")
     talk.do(set_profile(talk.ids["bob"], display_name="Robert Roe"))
     talk.say("ada", "hello", b"general")

@@ -46,7 +46,7 @@ class Registry(Office):
         return self.ask("GET", f"/rooms/{room}", self.zoe).json()
 
     def page_before_and_after(self, room="a"):
-        """The page, which the amendments must not change."""
+        """Return a room's page, and assert that finishing the pending renames does not change it."""
         before = self.page(room)
         self.finish()
         assert self.page(f"{room}?limit=99") == before  # Not from the cache of pages.
@@ -92,7 +92,7 @@ def test_messages_mentions_and_reactions_show_the_new_name_at_once(team):
 
 @pytest.mark.parametrize("names", [["noor"], ["noor", "ines"], ["noor", "yan"], ["Yan"]])
 @pytest.mark.parametrize("is_done", [False, True])
-def test_a_person_owns_their_messages_and_no_others(team, names, is_done):
+def test_renamed_person_is_the_author_of_their_own_messages_only(team, names, is_done):
     own, namesake = team.write(team.yan, "mine"), member(team.worker, "noor")
     others = [team.write(namesake, "of a deleted account"), team.stored("noor", "of a hook", Hook={"ID": 1})]
     others += [team.stored(name, "of a guest", Guest=True) for name in ("noor", "yan")]
@@ -135,7 +135,7 @@ def test_an_amendment_is_void_after_an_edit_or_another_rename(team, meanwhile):
     assert team.page()[0]["Message"] == ("edited" if meanwhile == "edit" else "first")
 
 
-def test_lines_of_calls_reminders_and_mentions_of_outsiders_follow(team):
+def test_rename_updates_call_summaries_reminders_and_mentions_of_non_members(team):
     line = CallSummary("ended", ["zoe", "yan"], 5)
     team.stored("zoe", line.text(), "vault", **line.to_members())
     team.stored("zoe", "📞 Missed call", "vault", **CallSummary("missed", declined=["yan"]).to_members())
@@ -150,7 +150,7 @@ def test_lines_of_calls_reminders_and_mentions_of_outsiders_follow(team):
     assert (outsider["Message"], outsider.get("Mentions")) == ("@rob is not here", None)
 
 
-def test_mentions_in_notes_and_scheduled_messages_follow(team):
+def test_rename_updates_mentions_in_notes_and_scheduled_messages(team):
     assert team.ask("PUT", "/rooms/vault/note", team.zoe, {"Text": "ask @yan", "Base": ""}).is_success
     later = {"RoomName": "vault", "Message": "thanks, @yan", "At": "2023-12-01T00:00:00Z"}
     assert team.ask("POST", "/me/scheduled", team.zoe, later).is_success
@@ -170,7 +170,7 @@ def test_personal_data_has_the_audit_records_of_former_names_and_none_of_a_names
     assert acts & {"disable", "delete", "enable", "rename account"} == {"enable", "rename account"}
 
 
-def test_a_former_name_leads_to_the_account_and_is_nobody_elses_until_that_is_deleted(team):
+def test_former_name_stays_reserved_for_its_account_until_that_is_deleted(team):
     team.renamed("yan", "noor")
     team.write(team.yan, "from a program", User="yan")
     team.write(team.bob, "@yan")

@@ -159,7 +159,7 @@ def test_the_role_holds_at_once_for_pushes(away):
 
 
 @pytest.mark.slow
-def test_plain_member_cannot_add_an_external_person_and_the_room_is_told_of_one(company):
+def test_adding_an_external_person_to_a_public_room_needs_a_right_and_updates_sockets(company):
     ada, bob = company.ada, company.bob
     eve = company.account("eve", ada, **EXTERNAL)
     say(company, "hall")

@@ -90,7 +90,7 @@ def test_successor_gets_rooms_groups_hooks_reminders_and_tasks_and_is_told_once(
 
 
 @pytest.mark.parametrize("successor", ["ada", "cat"])
-def test_private_room_goes_to_a_member_and_successor_outside_it_gets_nothing_of_it(club, successor):
+def test_private_room_is_handed_to_a_member_instead_of_a_successor_outside_it(club, successor):
     hook, token = club.equip("vault"), getattr(club, successor)
     club.commit(HandOverRoom(club.account("bob"), club.account(successor), LOCAL_ADMIN, "").command(b"vault"))
     assert [room["To"] for room in club.hand_over(successor)["Rooms"]] == [successor, "dan"]
@@ -147,7 +147,7 @@ def test_administrators_are_told_what_a_disabled_account_leaves_and_can_hand_it_
     assert [each.get("Error") for each in club.ask("GET", "/me/scheduled", club.cat).json()] == [None, None]
 
 
-def test_many_tasks_take_several_entries(club, monkeypatch):
+def test_handover_of_many_tasks_takes_several_entries(club, monkeypatch):
     monkeypatch.setattr(handover, "ITEMS_MAX", 2)
     for _ in range(3):
         club.equip("chess")
@@ -169,7 +169,7 @@ def test_only_an_administrator_hands_over_and_only_to_a_person_of_the_team(club)
 
 
 @pytest.mark.slow
-def test_command_lists_what_is_left_behind_and_hands_it_over(club):
+def test_disable_command_lists_what_is_left_behind_and_hands_it_over(club):
     club.equip("chess")
     disable = ["user", "disable", "bob", "--url", f"http://127.0.0.1:{club.worker.port}"]
     first, second = (

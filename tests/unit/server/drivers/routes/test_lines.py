@@ -82,7 +82,7 @@ def test_a_line_outlasts_its_account_and_does_not_name_a_namesake(team):
     assert told(team, team.bob) == ["added bob None"]
 
 
-def test_an_external_person_gets_only_the_names_of_those_in_their_rooms(team):
+def test_lines_show_an_external_person_only_the_names_of_people_in_their_rooms(team):
     team.must("DELETE", "/rooms/den/members/cat", team.bob)
     invite = team.must("POST", "/invites", team.ada, {"Role": "external", "Rooms": ["den"]})["URL"][-32:]
     eve = team.account("eve", Invite=invite)
@@ -102,7 +102,7 @@ def test_a_token_leaves_a_line_in_each_room_that_it_reads_also_in_later_ones(tea
     assert ["ada made an API token" in text for text in team.alerts(team.cat)] == [True, True]
 
 
-def test_a_reset_link_is_news_except_to_the_login_that_used_it(team):
+def test_reset_link_is_announced_to_every_login_except_the_one_that_used_it(team):
     def news(token):
         with connect(
             f"ws://127.0.0.1:{team.worker.port}/ws?own_lines=true", additional_headers=bearer(token)

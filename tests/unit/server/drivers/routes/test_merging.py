@@ -76,7 +76,7 @@ def test_merge_brings_people_marks_and_hooks_and_archives_the_room_with_one_line
     assert office.post(token, "late", "hall").json()["code"] == "room_forbidden"
 
 
-def test_merge_into_a_private_room_asks_first_and_shows_the_administrator_who_enters(office):
+def test_merge_into_a_private_room_needs_consent_and_records_who_enters(office):
     office.take_out("yan").raise_for_status()
     before = lines(office, NAME)
     refused = merge(office, office.bob, "annex", NAME)
@@ -100,7 +100,7 @@ def test_merge_asks_before_a_private_rooms_hook_posts_to_more_people(office):
     assert (office.texts(office.bob, "wider"), office.texts(office.bob, NAME)) == (["built"], [])
 
 
-def test_only_who_manages_both_rooms_and_reads_a_private_source_may_merge(office):
+def test_merge_needs_a_manager_of_both_rooms_who_can_read_the_source(office):
     direct = office.direct(office.bob, "zoe").json()["Name"]
     office.put(office.yan, "den")
     office.ask("PUT", "/rooms/annex/settings", office.bob, {"Archived": True})
@@ -134,7 +134,7 @@ def test_external_person_counts_as_a_new_reader_of_a_public_room(office):
     assert office.texts(office.yan, "hall") == ["hello"]
 
 
-def test_hook_stays_if_its_creator_cannot_read_the_other_room(office):
+def test_merge_leaves_a_hook_behind_if_its_creator_cannot_read_the_target(office):
     office.put(office.zoe, "den")
     new_hook(office, office.yan, "annex")
     office.commit(FinishMerge(into="den", by=office.account("bob"), address="").command(b"annex"))

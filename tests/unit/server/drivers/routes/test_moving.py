@@ -43,7 +43,7 @@ def texts(messages: list[dict[str, Any]]) -> list[str]:
     return [each["Message"] for each in messages]
 
 
-def test_a_moved_thread_keeps_its_authors_times_and_all_that_hangs_on_it(team: Movers) -> None:
+def test_moved_thread_keeps_its_authors_times_files_reactions_and_marks(team: Movers) -> None:
     files = [{"Hash": "ab" * 32, "Name": "plan.png", "Type": "image/png", "Size": 8}]
     team.commit(Command(KIND_POST, b"a", encode_post("yan", "the plan", {"Files": files})))
     root = team.state.rooms[b"a"].last_id
@@ -86,7 +86,7 @@ def test_a_moved_thread_keeps_its_authors_times_and_all_that_hangs_on_it(team: M
     assert team.get(copy)["Moved"]["ID"] == root
 
 
-def test_an_answer_that_missed_its_thread_joins_it_with_its_own_replies(team: Movers) -> None:
+def test_message_moved_into_another_thread_takes_its_replies_along(team: Movers) -> None:
     question = team.write(team.zoe, "How?")
     team.reply(team.bob, question, "No idea.")
     answer = team.write(team.yan, "Like this.")
@@ -165,7 +165,7 @@ def test_a_move_waits_for_the_feature_level(tmp_path: Path) -> None:
         assert code(answer) == "upgrade_pending"
 
 
-def test_what_was_read_stays_read_and_what_was_unread_stays_unread(team: Movers) -> None:
+def test_move_keeps_each_message_read_or_unread(team: Movers) -> None:
     for token in (team.yan, team.bob):
         team.write(token, "Hello.", "b")
     root = team.write(team.zoe, "@yan @bob look")
@@ -284,7 +284,7 @@ def test_a_copy_opens_no_task_in_a_room_that_has_one_for_each_thread(team: Mover
     assert "Task" not in team.get(team.moved(team.zoe, team.write(team.zoe, "no request"), Room="b"))
 
 
-def test_a_reader_who_does_not_follow_a_thread_finds_no_news_in_it_after_its_move(team: Movers) -> None:
+def test_moved_replies_are_not_unread_for_somebody_who_does_not_follow_the_thread(team: Movers) -> None:
     root = team.write(team.zoe, "root")
     first, _ = team.reply(team.zoe, root, "one"), team.reply(team.zoe, root, "two")
     team.thread(team.yan, root, ReadID=first)
@@ -334,7 +334,7 @@ def test_salvage_rebuilds_the_lost_index_of_redirects(team: Movers) -> None:
     assert state.state_hash() == whole
 
 
-def test_a_move_and_its_old_link_take_a_rooms_title_and_outlast_its_archiving(team: Movers) -> None:
+def test_move_and_its_old_link_work_by_a_rooms_title_and_after_archiving(team: Movers) -> None:
     root = team.write(team.zoe, "root")
     team.commit(*(ChangeSettings.of({"Title": title}).command(key) for key, title in ((b"a", "Old"), (b"b", "New"))))
     copy = team.moved(team.zoe, root, "Old", Room="New")

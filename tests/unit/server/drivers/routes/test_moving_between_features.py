@@ -37,7 +37,7 @@ def next_with(socket: Any, name: str) -> dict[str, Any]:
 
 
 def without_repeats(socket: Any) -> list[tuple[str, int]]:
-    """Return the posts and deletions up to the post `end`, as a client takes them that skips indexes it has seen."""
+    """Return the posts and deletions up to the post `end`, skipping repeated indexes as a client does."""
     found, position = [], 0
     while (frame := json.loads(socket.recv(10))).get("Post", {}).get("Message") != "end":
         for kind in {"Post", "Deleted", "Changed"} & frame.keys():

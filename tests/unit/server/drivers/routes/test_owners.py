@@ -60,7 +60,7 @@ def test_creating_an_existing_room_does_not_make_one_its_owner(club):
         assert club.change(club.cat, room, Archived=True) == "admin_only"
 
 
-def test_owners_name_and_remove_owners_down_to_none(club):
+def test_owners_can_add_owners_and_remove_even_the_last_one(club):
     assert set_role(club, club.cat, "cat", "owner") == "admin_only"
     club.commit(SetOwner(club.account("cat"), True, club.account("cat"), "").command(b"chess"))  # from a node that lags
     assert club.owners() == ["bob"]
@@ -90,7 +90,7 @@ def test_owners_stay_when_a_room_turns_private_and_public_again(club):
     assert club.owners() == ["ada", "bob"]
 
 
-def test_owners_come_back_from_the_trash_but_not_with_a_new_room_of_the_name(club):
+def test_owners_survive_the_trash_but_do_not_own_a_new_room_of_the_same_name(club):
     club.administer("POST", "/rooms/chess/trash")
     assert club.ask("GET", "/me/rights", club.bob).json()["OwnRooms"] == []
     club.administer("POST", "/rooms/chess/restore")

@@ -128,7 +128,7 @@ def test_one_entry_cannot_add_more_people_than_the_limit():
         AddPeople.parse(AddPeople(1, [1] * (additions.PEOPLE_MAX + 1)).command(b"hall"))
 
 
-def test_table_of_rooms_counts_people_as_each_room_does(company):
+def test_table_of_rooms_counts_the_same_people_as_each_rooms_own_list(company):
     company.must("PUT", "/team/default-rooms", Rooms=None)
     company.join("eve")
     company.must("PUT", "/me/rooms/hall", company.cat, Joined=False)
@@ -152,7 +152,7 @@ def test_table_of_rooms_has_nothing_that_was_said_in_a_private_room(company):
         assert company.ask("GET", path, company.bob).json()["code"] == "admin_only"
 
 
-def test_files_of_both_tables_hold_no_formula(company):
+def test_csv_files_of_users_and_rooms_escape_formulas(company):
     company.must("PUT", "/me/profile", company.bob, DisplayName="=1+1", Title="x;@SUM(A1)")
     company.must("PUT", "/rooms/board/settings", company.bob, Title="+cmd")
     people = company.file("/users")
@@ -161,7 +161,7 @@ def test_files_of_both_tables_hold_no_formula(company):
     assert company.file("/team/rooms")[0]["Title"] == "'+cmd"
 
 
-def test_months_count_each_person_once_and_keep_removed_messages(company):
+def test_monthly_usage_counts_each_person_once_and_keeps_removed_messages(company):
     raft = company.worker.raft
     for token in (company.bob, company.bob, company.cat):
         company.read(token)

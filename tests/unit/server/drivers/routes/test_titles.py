@@ -63,7 +63,7 @@ def test_address_ignores_case_width_and_separators(title, expected):
 
 
 @pytest.mark.parametrize("name", ["Project%20Apollo", "project-apollo", "%23sales-emea", "SALES%20EMEA"])
-def test_posts_and_reads_by_a_title_reach_its_room_and_begin_no_other(office, name):
+def test_title_in_a_post_or_read_reaches_its_room_and_creates_no_new_one(office, name):
     ids = [office.post(office.yan, f"n{n}", name).raise_for_status().json()["ID"] for n in range(3)]
     reply = office.ask("POST", f"/rooms/{name}", office.yan, {"Message": "re", "ReplyTo": ids[0]})
     assert reply.status_code == 201
@@ -76,7 +76,7 @@ def test_posts_and_reads_by_a_title_reach_its_room_and_begin_no_other(office, na
     assert office.ask("GET", "/rooms").json() == ["hall"]
 
 
-def test_token_and_hook_made_by_a_title_outlast_the_next_title(office):
+def test_token_and_hook_created_by_a_title_still_work_after_the_title_changes(office):
     made = office.ask("POST", "/me/tokens", office.yan, {"Rooms": ["sales-emea", "hall"]}).json()
     hook = httpx2.URL(office.ask("POST", "/rooms/sales-emea/hooks", office.yan, {}).json()["URL"]).path
     retitle(office, "Growth", "sales-emea").raise_for_status()
@@ -139,7 +139,7 @@ def test_default_rooms_and_invites_take_titles(office):
     assert chosen.json()["Rooms"] == invite.json()["Rooms"] == ["hall"]
 
 
-def test_worker_that_lags_catches_up_before_it_judges_an_unknown_name(office):
+def test_lagging_worker_catches_up_before_it_resolves_an_unknown_room_name(office):
     with during(office.worker, Wait.READ_ROUND, titled("Growth", "hall")):
         assert office.ask("GET", "/rooms/growth/settings", office.yan).json()["Title"] == "Growth"
     with during(office.worker, Wait.READ_ROUND, titled("Profit", "hall")):
@@ -175,7 +175,7 @@ def test_manager_frees_a_former_title_which_then_leads_to_its_new_room(office):
     assert (office.texts(room="hall")[-1], office.texts(room="project-apollo")) == ("old", ["new"])
 
 
-def test_log_lets_no_room_begin_under_a_title_that_came_first(office):
+def test_log_refuses_a_new_room_whose_name_has_just_become_a_title(office):
     with during(office.worker, Wait.COMMIT, titled("Growth", "hall")):
         assert code(office.post(office.yan, "crossing", "growth")) == (404, "room_not_found")
     zoe = ADMIN._replace(account=office.account("zoe"))
@@ -183,7 +183,7 @@ def test_log_lets_no_room_begin_under_a_title_that_came_first(office):
     assert not any(map(office.state.is_listed, (b"growth", b"GROWTH")))
 
 
-def test_log_refuses_a_title_whose_name_a_room_took_first(office):
+def test_log_refuses_a_title_that_has_just_become_a_rooms_name(office):
     with during(office.worker, Wait.COMMIT, my_rooms.create_room(b"growth")):
         assert code(retitle(office, "Growth")) == (409, "title_taken")
     assert office.state.room_settings.get(b"hall").title == "Sales / EMEA"
@@ -206,7 +206,7 @@ def test_titles_stay_reserved_in_the_trash_and_end_with_their_room(office):
 # Who learns of them
 
 
-def test_title_of_a_private_room_leads_only_its_members_there_and_never_tells_its_name(office):
+def test_title_of_a_private_room_resolves_only_for_its_members(office):
     retitle(office, "Layoffs", NAME, office.zoe).raise_for_status()
     assert office.texts(office.yan, "layoffs") == [TEXT]
     for path in ("/rooms/{}", "/rooms/{}/settings", "/rooms/{}/members", "/me/rooms/{}", "/search?q=in:{}"):
@@ -235,7 +235,7 @@ def test_external_owner_learns_of_no_other_room_by_a_title(office):
 # The upgrade
 
 
-def test_upgrade_gives_a_title_to_no_room_if_a_name_or_another_room_in_use_has_it(team):
+def test_upgrade_makes_no_alias_of_a_title_that_another_active_room_has(team):
     titles = {"a": "Design", "b": "Team", "c": "team", "d": "Ops", "e": "Ops", "f": "Only Mine", "DESIGN": ""}
     with before_upgrade(team.worker, 6):
         for room in titles:

@@ -40,7 +40,7 @@ def test_only_a_reader_of_the_room_gets_its_transcript(team):
 
 
 @pytest.mark.slow
-def test_thread_comes_alone_in_the_wanted_language_and_zone(team):
+def test_transcript_of_a_thread_has_only_that_thread_in_the_chosen_language_and_zone(team):
     team.post(team.yan, "aside")
     reply = team.ask("POST", f"/rooms/{NAME}", team.yan, {"Message": "reply", "ReplyTo": team.message}).json()["ID"]
     with SyncClient(f"http://127.0.0.1:{team.worker.port}", token=team.yan) as yan:

@@ -4,7 +4,7 @@ from tests.support.server.socket_mode import Office, event_of, gists
 from tests.support.waiting import wait_for
 
 
-def test_a_move_is_no_event_and_the_bots_reply_follows_it(office: Office) -> None:
+def test_bot_gets_no_event_for_a_move_and_its_reply_reaches_the_moved_thread(office: Office) -> None:
     office.create("other", office.zoe)
     assert office.ask("PUT", "/me/rooms/other", office.bot.token, {"Joined": True}).is_success
     with office.connect() as bot:
