@@ -32,7 +32,7 @@ export type App = {
   editTopic(room: string): void;
   invite(options?: { withDefaults?: boolean; addresses?: string; externalTo?: string }): void;
   jumpToDate(room?: string): void;
-  /** For administrators, also of a private room that they are not in. */
+  /** Opens a room's members. An administrator may do so for a private room that they are not in. */
   manageMembers(room: string): void;
   newDirect(): void;
   openDirect(users: string[]): void;

@@ -18,7 +18,7 @@ let asked;
 const form = new Form("merge-form", () => dialog.draw());
 const dialog = new Dialog({ name: "merge", aboutID: "merge-about", view });
 
-/** The rooms that may remain. */
+/** The rooms into which this person may merge the room. */
 function choices() {
   const { app: { store }, room } = asked;
   return [...store.rooms]

@@ -48,7 +48,7 @@ export function mountTranscripts(app) {
     done: sayDone,
     failed: sayFailed,
   });
-  // The next person at this browser must not get it.
+  // Abort the download when the account changes, so that the next person at this browser does not get it.
   store.on("owner", () => {
     running.abort();
     running = new AbortController();

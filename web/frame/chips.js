@@ -90,7 +90,7 @@ export function unfinishedFilter(store, text) {
 
 /** Why a search for this text has found nothing. @param {Store} store @param {string} text */
 export function nothingFound(store, text) {
-  // With a further word, a filter that works as it is needs no choice.
+  // Append a word, or a filter at the end of the text would count as unfinished even if it is valid.
   const { typed, isRoom, offers } = unfinishedFilter(store, `${text} :`) ?? {};
   if (!typed || offers?.length) return t("Nothing found.");
   if (isRoom) return t("Nothing found. No room is called “{name}”.", { name: typed });

@@ -34,7 +34,7 @@ export function pagesIn(store, place) {
 /** The title and the icon of the page that has this entry. @param {Page} entry */
 export const headOf = (entry) => (entry.group ? GROUPS[entry.group] : entry);
 
-/** The entries that are on the screen. One that the user cannot use is there alone, to say so. @param {Store} store */
+/** The entries that are on the screen. One that the user may not use is shown alone, with its refusal. @param {Store} store */
 export function shownEntries(store) {
   const entry = pageNamed(store.shown);
   if (!entry) return [];

@@ -4,7 +4,7 @@ import { parsed, plainText } from "../text/markdown.js";
 
 /** The files of docs/users/, in the order of reading. */
 export const PAGES = ["guide", "attention", "notifications", "two-step-login", "languages"];
-/** The parser takes only whole URLs. So a link within the guide gets this before its fragment, until it is drawn. */
+/** A placeholder origin for links within the guide, because the parser accepts only absolute URLs. Drawing removes it. */
 export const OWN_SITE = "https://guide.example.org/";
 
 const LINK = /\[([^\]]+)\]\(([^)\s]+)\)/g;
@@ -17,7 +17,7 @@ export const addressOf = (page, anchor) => `#//help/${page}${anchor ? `/${anchor
 /** A heading's anchor, as the manual's links have it. @param {string} title */
 const anchorOf = (title) => title.toLowerCase().replace(/[^\p{L}\p{N} -]/gu, "").replaceAll(" ", "-");
 
-/** A link to another part of the manual, which the node does not have, becomes its text. @param {string} page @param {string} text */
+/** Points the text's links at the page Help. Links to other parts of the manual become plain text. @param {string} page @param {string} text */
 const withOwnLinks = (page, text) => text.replace(LINK, (whole, /** @type {string} */ label, /** @type {string} */ target) => {
   if (target.startsWith("https://")) return whole;
   const [file, anchor] = target.split("#");

@@ -8,10 +8,10 @@
 const OF_MEMBERS = ["added", "left", "removed", "invited"];
 const UNFOLDED_MAX = 2;
 
-/** What an administrator did is never folded away. @param {Line} line */
+/** Whether a line may be folded away: a change of members that needed no administrator's right. @param {Line} line */
 const isRoutine = ({ Kind, AsAdmin }) => OF_MEMBERS.includes(Kind) && !AsAdmin;
 
-/** Makes one line of those in a row in which one person did the same to several. @param {Line[]} lines */
+/** Joins consecutive lines of the same kind by the same person into one. @param {Line[]} lines */
 function joined(lines) {
   /** @type {Line[]} */
   const all = [];
@@ -50,7 +50,7 @@ export function runsOf(lines, { messages, hasOlder, hasNewer }) {
   let at = 0;
   for (const line of lines) {
     while (messages[at]?.ID <= line.ID) at += 1;
-    // Beyond an end that has more, other messages may lie between.
+    // Skip a line outside the loaded messages, because unloaded ones may belong between them and it.
     if (!(at === 0 && hasOlder) && !(at === messages.length && hasNewer)) places.set(at, [...(places.get(at) ?? []), line]);
   }
   return [...places].map(([count, own]) => {

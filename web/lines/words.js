@@ -20,7 +20,7 @@ const ICONS = /** @type {Record<string, string>} */ ({
 /** @param {Line} line */
 export const iconOf = ({ Kind }) => ICONS[Kind] ?? "lock";
 
-/** Whether an administrator can read the room by it. @param {Line} line */
+/** Whether the line reports that an administrator has gained access to the room. @param {Line} line */
 export const isAlarming = ({ Kind }) => ["entered", "token", "password"].includes(Kind);
 
 /** @param {Line} line */

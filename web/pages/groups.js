@@ -6,7 +6,7 @@ import { html, render } from "../ui/render.js";
 
 /** @typedef {import("../slot-items.js").PageEntry} Entry */
 
-/** @param {Entry[]} entries Of one group. */
+/** A settings page with a section for each entry of one group. @param {Entry[]} entries */
 export const groupView = (entries) => html`
   <section class="page sheet" id="${entries[0].group}-settings" aria-label=${headOf(entries[0]).title} hidden>
     <div class="settings-sections">

@@ -175,5 +175,5 @@ export class RoomsPage {
   }
 }
 
-/** A selection may have rows that the search hides, so a question names them all. @param {Room[]} rooms */
+/** Lists the selected rooms in a confirmation, because the search may hide some of them. @param {Room[]} rooms */
 const namesView = (rooms) => rooms.length > 1 && html`<p class="selected-names" tabindex="0">${listText(rooms.map(titleOf))}</p>`;

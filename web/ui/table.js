@@ -19,27 +19,27 @@ const DAY_MS = 86_400_000;
 
 /**
  * @template Row
- * @typedef {object} Column The first one names the row.
+ * @typedef {object} Column A table's first column holds the row's name.
  * @property {string} title
  * @property {(row: Row) => string | number} value What it is sorted by.
  * @property {(row: Row) => unknown} view
- * @property {(row: Row) => unknown} [picture] Of the first column. It stands before the name.
- * @property {boolean} [isFigure] The highest value comes first, and a phone shows the title before each.
+ * @property {(row: Row) => unknown} [picture] A picture before the name, in the first column only.
+ * @property {boolean} [isFigure] A numeric column: it sorts descending first, and a phone labels each value.
  */
 
 /**
  * @template Row
  * @typedef {object} Options
- * @property {string} id Of the body. It begins the other IDs.
+ * @property {string} id The ID of the table's body, and the prefix of its other elements' IDs.
  * @property {string} label
  * @property {string} searchLabel
- * @property {string} path Its `format=csv` gives the file.
+ * @property {string} path The route that gives the table as a file with `format=csv`.
  * @property {(signal: AbortSignal) => Promise<Row[]>} load
  * @property {(row: Row) => string | number} keyOf
  * @property {(row: Row) => string} nameOf
  * @property {(row: Row) => (string | undefined)[]} textsOf What the search looks at.
  * @property {Column<Row>[]} columns
- * @property {[string, (row: Row) => unknown][]} filters The first is chosen at first.
+ * @property {[string, (row: Row) => unknown][]} filters Each filter's label and predicate. The first is the default.
  * @property {(count: number) => string} countText
  * @property {(query: string) => string} noneText
  * @property {(row: Row) => unknown[]} menu
@@ -68,7 +68,7 @@ export class Table {
   #filter = 0;
   #sort = { column: 0, isDescending: false };
   #limit = FIRST_ROWS;
-  /** @type {Set<string | number>} It outlasts a search, so that one can collect rows by several. */
+  /** @type {Set<string | number>} The selected rows' keys. They survive a new search, so rows can be collected over several. */
   #selected = new Set();
   /** @type {Row | null} Where a click with Shift begins. */
   #anchor = null;
@@ -91,7 +91,7 @@ export class Table {
     return Boolean(this.problem && isRefusal(this.problem));
   }
 
-  /** Resolves to whether this load was not overtaken. */
+  /** Loads the rows. Resolves to false if a later load or a reset aborted this one. */
   async load() {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
@@ -166,7 +166,7 @@ export class Table {
     this.#narrow();
   }
 
-  /** The column that is sorted by already changes its direction. @param {number} column */
+  /** Sorts by a column, or reverses the order if it is sorted by that one already. @param {number} column */
   #sortBy(column) {
     const isDescending = column === this.#sort.column ? !this.#sort.isDescending : Boolean(this.#options.columns[column].isFigure);
     this.#sort = { column, isDescending };
