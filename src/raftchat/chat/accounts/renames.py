@@ -115,7 +115,8 @@ class Renames(Part):
             return "name_taken"
         if len(account.former) >= FORMER_NAMES_MAX and given.user not in account.former:
             return "too_many_names"
-        if state.purges.is_purging(account.id):
+        # A purge finds its messages by name, and outlasts its account.
+        if any(purge.account == account.id or purge.user == given.user for purge in state.purges.by_id.values()):
             return "account_busy"
         self._renamed[account.id] = account
         if isinstance(given, Rename):

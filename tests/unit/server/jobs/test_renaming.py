@@ -13,7 +13,7 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.built_in_calls import CallSummary
 from raftchat.config import Config
 from raftchat.personal_data import audit
-from raftchat.server.jobs import message_walk, renaming
+from raftchat.server.jobs import message_walk, purging, renaming
 from raftchat.server.jobs.timer import accounts as account_duties
 from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.team import ADMIN, Office
@@ -230,6 +230,19 @@ def test_a_purge_waits_for_a_rename_and_spares_a_namesakes_messages(team):
     team.finish()
     wait_for("the purge has ended", lambda: not team.state.purges)
     assert team.texts(team.zoe, "a") == ["kept"]
+
+
+def test_a_deleted_accounts_name_is_given_to_nobody_until_its_messages_are_purged(team, monkeypatch):
+    team.write(member(team.worker, "noor"), "spam")
+    team.write(team.yan, "kept")
+    with monkeypatch.context() as paused:
+        paused.setattr(purging, "leads", lambda _: False)
+        for path in ("/users/noor/messages", "/users/noor"):
+            assert team.ask("DELETE", path, team.zoe).status_code == 204
+        assert team.rename("yan", "noor").json()["code"] == "account_busy"
+    wait_for("the purge has ended", lambda: not team.state.purges)
+    team.renamed("yan", "noor")
+    assert [(each["User"], each["Message"]) for each in team.page()] == [("noor", "kept")]
 
 
 def test_only_real_mentions_in_a_text_are_renamed(team):
