@@ -7,7 +7,7 @@ from itertools import islice, product
 
 import orjson
 
-from raftchat.chat.accounts.present_names import with_present_names
+from raftchat.chat.accounts.present_names import present_content, present_note, with_present_names
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.chat.conversation.polls import OPTION_EMOJI, option_emoji, poll_in
@@ -66,7 +66,7 @@ def scheduled(subject: Subject) -> Rows:
     rows, after = subject.state.schedule.rows, 0
     while (item := next(rows.of_account(subject.account.id, after), None)) is not None:
         after = item.id
-        yield described(item, rows.content(item.id)) | (subject.room(item.key) if item.key else {})
+        yield described(item, present_content(subject.state, item)) | (subject.room(item.key) if item.key else {})
 
 
 def notes(subject: Subject) -> Rows:
@@ -74,7 +74,7 @@ def notes(subject: Subject) -> Rows:
     state = subject.state
     for key, note in sorted(state.notes.changed_last_by(subject.account.id)):
         row = subject.room(key) | {"At": time_text(note.changed_ms)}
-        yield row | {"Message": state.notes.text(key)} if subject.may_read(key) else row
+        yield row | {"Message": present_note(state, key)} if subject.may_read(key) else row
 
 
 def past_reminders(subject: Subject) -> Rows:

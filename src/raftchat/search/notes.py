@@ -12,6 +12,7 @@ from typing import Any
 import orjson
 
 from raftchat._log import pack
+from raftchat.chat.accounts.present_names import present_note
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
@@ -35,7 +36,7 @@ def notes_within(state: ChatState, query: Query, before: int) -> list[Found]:
 
 def note_record(state: ChatState, note: Found, changed_ms: int) -> tuple[dict[str, Any], bytes]:
     """Return a current note twice: as a message for the results, and as a post's record for the matcher."""
-    fields = {"User": state.notes.editor(state, note.key), "Message": state.notes.text(note.key)}
+    fields = {"User": state.notes.editor(state, note.key), "Message": present_note(state, note.key)}
     post = {"ID": note.id, "PostedAt": rfc3339(changed_ms).decode(), **fields}
     return post, pack(KIND_POST, note.key, orjson.dumps(fields)[1:-1])
 

@@ -14,6 +14,7 @@ from collections.abc import Callable
 from itertools import batched
 from typing import NamedTuple
 
+from raftchat.chat.accounts.present_names import present_note
 from raftchat.common.archives import Host, Target
 from raftchat.transcript.files import Files
 from raftchat.transcript.lines import line_html
@@ -129,11 +130,12 @@ class _RoomPages:
 
     async def _add_note(self, messages: Messages) -> None:
         """Add the room's note, if it was last changed in the period. Its earlier texts are not kept."""
-        notes, key = self._transcript.history.state.notes, self._room.key
-        if self._room.is_whole and (note := notes.get(key)) and note.changed_ms in self._transcript.choice.period.times:
+        state, key, times = self._transcript.history.state, self._room.key, self._transcript.choice.period.times
+        if self._room.is_whole and (note := state.notes.get(key)) and note.changed_ms in times:
             title = self._words.t("Room note")
             heading = f"{as_html(title)} <small>{self._names.time_html(note.changed_ms)}</small>"
-            self._parts.append(f'<div class="note"><h2>{heading}</h2>{await messages.text_html(notes.text(key))}</div>')
+            text = await messages.text_html(present_note(state, key))
+            self._parts.append(f'<div class="note"><h2>{heading}</h2>{text}</div>')
 
     async def _add_lines(self, until_ms: int | None) -> None:
         transcript = self._transcript

@@ -48,7 +48,7 @@ def with_present_names(state: ChatState, message_id: int, fields: _Fields) -> _F
 def with_present_mentions(state: ChatState, text: str, writer: int) -> str:
     """Return a text that no job amends, such as a note, with the present name in each mention of a former one."""
     accounts, renamed = state.accounts, dict[int, Account]()
-    if not state.renames or not _may_learn_names(accounts.by_id.get(writer)):
+    if not state.renames or "@" not in text or not _may_learn_names(accounts.by_id.get(writer)):
         return text
 
     def name_of(typed: str) -> str | None:
@@ -60,6 +60,12 @@ def with_present_mentions(state: ChatState, text: str, writer: int) -> str:
     for account in renamed.values():
         text = with_mentions_renamed(state, text, account, list(account.former))
     return text
+
+
+def present_note(state: ChatState, key: bytes) -> str:
+    """Return the text of a room's note, with present names in its mentions. Empty if it has none."""
+    note = state.notes.get(key)
+    return with_present_mentions(state, state.notes.text(key), note.by) if note else ""
 
 
 def present_content(state: ChatState, item: Item) -> Content:

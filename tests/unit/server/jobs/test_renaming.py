@@ -1,6 +1,8 @@
 """Renaming an account: its messages and mentions follow at once, and nobody else's become its own."""
 
+import io
 import json
+import zipfile
 from types import SimpleNamespace
 
 import pytest
@@ -12,7 +14,7 @@ from raftchat.chat.commands import KIND_POST, Command, rename_in_message
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.built_in_calls import CallSummary
 from raftchat.config import Config
-from raftchat.personal_data import audit
+from raftchat.personal_data import audit, writings
 from raftchat.server.jobs import message_walk, purging, renaming
 from raftchat.server.jobs.timer import accounts as account_duties
 from tests.support.server.people import FAST, PASSWORD, member
@@ -157,6 +159,13 @@ def test_rename_updates_mentions_in_notes_and_scheduled_messages(team):
     team.renamed("yan", "noor")
     team.finish()
     assert team.ask("GET", "/rooms/vault/note", team.zoe).json()["Text"] == "ask @noor"
+    (found,) = team.ask("GET", "/search?q=noor&notes=true", team.zoe).json()
+    assert found["Post"]["Message"] == "ask @noor"
+    with zipfile.ZipFile(io.BytesIO(team.ask("GET", "/rooms/vault/transcript", team.zoe).content)) as transcript:
+        assert b"ask @noor" in transcript.read("index.html")
+    zoe = SimpleNamespace(state=team.state, account=team.state.accounts.named("zoe"), may_read=bool, room=lambda _: {})
+    own = team.worker.call(lambda: [*writings.notes(zoe), *writings.scheduled(zoe)])
+    assert [row["Message"] for row in own] == ["ask @noor", "thanks, @noor"]
     assert [each["Message"] for each in team.ask("GET", "/me/scheduled", team.zoe).json()] == ["thanks, @noor"]
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftchat.chat.accounts.present_names import with_present_mentions
+from raftchat.chat.accounts.present_names import present_note
 from raftchat.chat.state import ChatState
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -19,7 +19,4 @@ NOTE = api.shape(
 
 def note_json(state: ChatState, key: bytes) -> Json:
     """Return a `NOTE`. Checks no rights."""
-    note = state.notes.described(state, key)
-    writer = state.accounts.named(note.get("User", ""))
-    text = with_present_mentions(state, note["Text"], writer.id if writer else 0)
-    return note | {"Text": text, "Version": state.notes.version(key)}
+    return state.notes.described(state, key) | {"Text": present_note(state, key), "Version": state.notes.version(key)}
