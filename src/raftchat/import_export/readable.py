@@ -19,7 +19,7 @@ from raftchat.datadir.errors import StorageError
 from raftchat.import_export.disk_archives import DiskHost, new_folder, new_zip
 from raftchat.import_export.exported_files import NO_ACCESS, BucketAccess, ExportedFiles
 from raftchat.import_export.exporting import Written, read_directory, readable_rooms
-from raftchat.import_export.model import Counts
+from raftchat.import_export.model import Counts, Loss
 from raftchat.languages.catalog import ENGLISH, Catalog
 from raftchat.transcript.names import Audience
 from raftchat.transcript.pages import Scope
@@ -53,7 +53,9 @@ def export_pages(
         host = DiskHost(files, os.path.dirname(os.path.abspath(destination)))
         transcript = Transcript(History(state, reader), host, *_resolved(state, wanted))
         rooms, messages, copies, missing = asyncio.run(_write(transcript, files, destination))
-        return Written(Counts(len(transcript.choice.people), rooms, messages, copies), missing, [], [])
+        trashed = state.trash.rooms if wanted.seen_by is None and not wanted.rooms else ()
+        losses = [Loss("room in the trash: left out, unless you restore it first", key.decode()) for key in trashed]
+        return Written(Counts(len(transcript.choice.people), rooms, messages, copies), missing, [], losses)
 
     return read_directory(data_dir, write)
 

@@ -14,6 +14,7 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.conversation.polls import OPTION_EMOJI, new_poll
 from raftchat.chat.rooms.notes import SetNote
 from raftchat.chat.rooms.settings import ChangeSettings
+from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.config import Config
 from raftchat.datadir.file_store import FileStore
 from raftchat.transcript import writer
@@ -72,6 +73,15 @@ def test_export_of_a_person_has_nothing_of_a_deleted_namesake(talk):
     assert [each.text for each in talk.page(name="room").find_class("tag")] == [
         "not the account that now has this name"
     ]
+
+
+def test_export_says_that_it_leaves_out_rooms_in_the_trash(talk):
+    talk.say("ada", "kept")
+    talk.say("ada", "trashed", b"old")
+    talk.do(TrashRoom(0).command(b"old"))
+    assert "1 room in the trash: left out" in talk.export("--person", "ada")
+    assert talk.texts() == ["kept"]
+    assert "trash" not in talk.export("--room", "a", name="room") + talk.export("--html", "--public", name="public")
 
 
 def test_person_is_found_by_both_names_while_their_account_is_renamed(talk):
