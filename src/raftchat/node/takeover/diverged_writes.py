@@ -18,6 +18,7 @@ from raftchat.chat.accounts.externals import KIND_EXTERNAL
 from raftchat.chat.accounts.factor_commands import KIND_FACTOR
 from raftchat.chat.accounts.profiles import KIND_PROFILE
 from raftchat.chat.accounts.purges import KIND_PURGE
+from raftchat.chat.accounts.renames import KIND_RENAME
 from raftchat.chat.accounts.reset_links import KIND_RESET_LINK
 from raftchat.chat.accounts.sign_on import KIND_SIGN_ON
 from raftchat.chat.audit.limit import KIND_AUDIT_LIMIT
@@ -31,7 +32,10 @@ from raftchat.chat.handover.handovers import KIND_HANDOVER
 from raftchat.chat.hooks.commands import KIND_HOOK
 from raftchat.chat.links.state import KIND_LINK_PREVIEWS
 from raftchat.chat.messages.saved import KIND_SAVE
+from raftchat.chat.moves.moves import KIND_MOVE
+from raftchat.chat.principals import copied_version
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
+from raftchat.chat.rooms.additions import KIND_ADD_PEOPLE
 from raftchat.chat.rooms.aliases import KIND_ALIAS
 from raftchat.chat.rooms.merging import KIND_MERGE
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
@@ -55,7 +59,7 @@ from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
 
 _OTHER_KINDS = (
-    *(KIND_ALIAS, KIND_MERGE),
+    *(KIND_ADD_PEOPLE, KIND_ALIAS, KIND_MERGE, KIND_MOVE),
     *(KIND_ACCESS, KIND_BOT, KIND_CREATE_ROOM, KIND_EMOJI, KIND_EXTERNAL, KIND_FACTOR),
     *(KIND_GROUP, KIND_HOOK, KIND_MEMBER_RIGHTS, KIND_PICTURE, KIND_PIN, KIND_PROFILE),
     *(KIND_PURGE, KIND_REACTION, KIND_REMOVE_ROOM, KIND_SAVE, KIND_SCHEDULE, KIND_SETTINGS),
@@ -69,6 +73,7 @@ _KEYS_BY_ACT = {
     KIND_RESET_LINK: {"use": "password", "create": "other", "revoke": "other"},
     KIND_TASK: {"set": "other", "remove": "other"},
     KIND_HANDOVER: {"room": "other", "groups": "other"},
+    KIND_RENAME: {"rename": "other"},
     KIND_NUDGE: {"begin": "other"},
     KIND_AUDIT_LIMIT: {"set": "other"},
     KIND_SIGN_ON: {"link": "password", "unlink": "other"},
@@ -130,7 +135,9 @@ class Tally:
                 elif entry.kind in _KEYS_BY_ACT:
                     _count_act(held, entry)
                 elif entry.kind == KIND_EDIT and b'"Amends":' in entry.value:
-                    continue  # A late preview is nobody's edit.
+                    continue  # A late preview or a new name is nobody's edit.
+                elif entry.kind == KIND_POST and copied_version(entry):
+                    continue  # Its move is counted.
                 elif entry.kind in _KEYS and not (entry.kind == KIND_POST and notice in entry.value):
                     _add(held, _KEYS[entry.kind], entry)
             await asyncio.sleep(0)

@@ -22,9 +22,15 @@ import pytest
 import xxhash
 
 from raftchat import _log
+from raftchat.chat import principals
+from raftchat.chat.accounts.account_commands import By
+from raftchat.chat.accounts.renames import EndRename, rename
 from raftchat.chat.cluster.feature_level import KIND_LEVEL
 from raftchat.chat.cluster.takeovers import KIND_TAKEOVER
 from raftchat.chat.messages.keys import meta_of
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.moves.moves import BeginMove
+from raftchat.chat.rooms.additions import AddPeople
 from raftchat.cli import systemd
 from raftchat.cli.copied_directory import require_original
 from raftchat.config import Config
@@ -150,6 +156,19 @@ def test_holdings_count_posts_before_and_after_the_id_gap(directory: Path) -> No
         log.append(_log.pack(_log.KIND_POST, b"ops", b'"User":"u","Message":"new"'), log.last_term, 0)
         held = asyncio.run(Tally(log, 1).holdings(log.last_index, "raft-chat"))
     assert (held.counts, held.is_partial) == ({"posts": 3}, False)
+
+
+def test_holdings_count_a_move_a_rename_and_added_people_as_changes_and_a_copy_as_no_post(directory: Path) -> None:
+    make_node_2(directory)
+    copy = encode_post("u", "moved", {"Moved": {"ID": 3, "PostedAt": "2020-01-01T00:00:00.000Z"}})
+    commands = BeginMove(3, 1, "b").command(b"ops"), rename(1, "noor", By(1, "::1")), EndRename(1).command()
+    records = [_log.pack(*each) for each in (*commands, AddPeople(1, [2]).command(b"ops"))]
+    records.append(_log.pack(_log.KIND_POST, b"b", copy, principals.encode(principals.Kind.MOVE, 3)))
+    with closing(open_directory(CONFIG, str(directory)).log) as log:
+        before = log.last_index
+        log.append(b"".join(records), log.last_term, 0)
+        held = asyncio.run(Tally(log, before).holdings(log.last_index, "raft-chat"))
+    assert held.counts == {"other": 3}
 
 
 def test_recovered_node_starts_from_its_older_snapshot_if_the_newer_is_damaged(directory: Path) -> None:
