@@ -2,18 +2,10 @@
 
 from __future__ import annotations
 
-import re
-
+from raftchat.chat.audit.names import ABOUT_ACCOUNT
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.personal_data.subject import Row, Rows, Subject, filled, time_text
 
-ABOUT_ACCOUNT = re.compile(
-    r"(register|role|move sign-on from) .+|password|disable( at end of access| by sign-on)?"
-    r"|enable( by sign-on)?|delete( messages)?|session|revoke|change profile|remove avatar|(un)?link sign-on"
-    r"|(create|mail|revoke|log in by) reset link|remove second factors|guess codes|remove mail address"
-    r"|get reset link by mail|rename account|hand over"
-)
-"""The actions whose `of` is an account. That of any other may be a room or a group with the same name."""
 _BY_THE_ACCOUNT = ("register by invite", "log in by reset link")
 """These name the creator of a link, but have the address of the person who used it."""
 _BY_ANYBODY = ("guess codes", "get reset link by mail")

@@ -133,11 +133,11 @@ def written_by(names: Iterable[str], first_id: int) -> Query:
     return Query([Clause(tuple(map(_author, names)))], first_id)
 
 
-def naming_any(account: Account, names: Sequence[str], words: Sequence[str] = ()) -> Query:
-    """Return a query for messages, newer than the account, with one of these authors or mentions, or of the words."""
+def naming_any(account: Account, names: Sequence[str], words: Sequence[str] = (), authors: Sequence[str] = ()) -> Query:
+    """Return a query for messages, newer than the account, by or to one of the names, with a word, or by an author."""
     in_text = (pattern for pattern in map(words_of, words) if pattern.strip())
     # The words come first, because `Clause.is_text` asks only the first pattern.
-    return Query([Clause((*in_text, *map(_author, names), *_mentioning(*names).patterns))], account.id)
+    return Query([Clause((*in_text, *map(_author, (*names, *authors)), *_mentioning(*names).patterns))], account.id)
 
 
 def in_rooms(keys: Iterable[bytes], first_id: int) -> Query:

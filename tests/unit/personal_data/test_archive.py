@@ -14,6 +14,7 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import By, Role
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.audit.names import ABOUT_ACCOUNT
 from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
 from raftchat.chat.conversation.commands import react
@@ -29,7 +30,6 @@ from raftchat.chat.tasks.commands import SetTask
 from raftchat.datadir.file_store import FileStore
 from raftchat.import_export.personal import export_own_data
 from raftchat.personal_data import archive
-from raftchat.personal_data.audit import ABOUT_ACCOUNT
 from tests.support.repository import ROOT
 from tests.support.server.lived_in import ADMIN, FAR_MS, RandomTeam, Team
 from tests.support.storage.exports import exported, lines

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from contextlib import suppress
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from raftchat.chat.accounts.accounts import WITHOUT_ACCOUNT, Account
 from raftchat.chat.conversation.escaping import as_mention, as_text
 from raftchat.chat.conversation.mentions import MENTIONS_MAX, fitting, mentions_in
+from raftchat.chat.rooms.visibility import people_seen_by
 from raftchat.chat.schedule.commands import Content
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.team.built_in_calls import CallSummary
@@ -46,9 +47,9 @@ def with_present_names(state: ChatState, message_id: int, fields: _Fields) -> _F
 
 
 def with_present_mentions(state: ChatState, text: str, writer: int) -> str:
-    """Return a text that no job amends, such as a note, with the present name in each mention of a former one."""
+    """Return a text that no job amends, such as a note or a new post, with the present name in each mention."""
     accounts, renamed = state.accounts, dict[int, Account]()
-    if not state.renames or "@" not in text or not _may_learn_names(accounts.by_id.get(writer)):
+    if not state.renames or "@" not in text:
         return text
 
     def name_of(typed: str) -> str | None:
@@ -57,8 +58,10 @@ def with_present_mentions(state: ChatState, text: str, writer: int) -> str:
         return account.name if account else None
 
     mentions_in(text, name_of, accounts.begins_name, quotes_too=True)
+    seen = people_seen_by(state, writer) if renamed else None
     for account in renamed.values():
-        text = with_mentions_renamed(state, text, account, list(account.former))
+        if seen is None or account.id in seen:
+            text = with_mentions_renamed(state, text, account, list(account.former))
     return text
 
 
@@ -66,6 +69,31 @@ def present_note(state: ChatState, key: bytes) -> str:
     """Return the text of a room's note, with present names in its mentions. Empty if it has none."""
     note = state.notes.get(key)
     return with_present_mentions(state, state.notes.text(key), note.by) if note else ""
+
+
+def present_layout(state: ChatState, layout: list[_Fields], writer: int) -> list[_Fields]:
+    """Return a bot's new layout with present names."""
+
+    def listed(names: list[str]) -> list[str]:
+        return [account.name if (account := state.accounts.named(name)) and account.former else name for name in names]
+
+    return _renamed_layout(layout, lambda text: with_present_mentions(state, text, writer), listed)
+
+
+def _renamed_layout(
+    layout: list[_Fields], text_of: Callable[[str], str], listed: Callable[[list[str]], list[str]]
+) -> list[_Fields]:
+    """A layout names people in the mentions of its Markdown, and as the first choice of a menu of people."""
+    blocks = [dict(block) for block in layout]
+    for block in blocks:
+        if block["Type"] != "input" and "@" in block.get("Text", ""):
+            block["Text"] = text_of(block["Text"])
+        if "Controls" in block:
+            block["Controls"] = [
+                each | {"Initial": listed(each["Initial"])} if each["Type"] == "people" and "Initial" in each else each
+                for each in block["Controls"]
+            ]
+    return blocks
 
 
 def present_content(state: ChatState, item: Item) -> Content:
@@ -108,6 +136,8 @@ class _Names:
             fields["Message"] = self._reminder(stored["Message"])
         if "@" in stored["Message"]:
             fields["Message"] = self._text(message_id, stored, fields["Message"])
+        if "Layout" in stored:
+            fields["Layout"] = _renamed_layout(stored["Layout"], partial(self._text, message_id, stored), self._listed)
         return fields
 
     def _text(self, message_id: int, stored: _Fields, text: str) -> str:

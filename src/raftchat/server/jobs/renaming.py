@@ -57,7 +57,10 @@ class Renaming:
         account, pending = state.accounts.by_id[account_id], state.renames.pending[account_id]
         id, former = pending.id, list(account.former)
         # The text of every call's line has the word "call". It does not name those who declined.
-        await self._amend_all(query.naming_any(account, [*former, account.name], words=[*former, "call"]), id)
+        names, words = [*former, account.name], [*former, "call"]
+        # The search does not look into layouts, so every message of a bot is read.
+        bots = [name for each in state.accounts.by_id.values() if each.is_bot for name in (each.name, *each.former)]
+        await self._amend_all(query.naming_any(account, names, words=words, authors=bots), id)
         # Posts and edits that were checked before the rename may be committed after it.
         await asyncio.sleep(_POLL_S)
         await services.wait_current()
@@ -94,7 +97,7 @@ class Renaming:
         (served,) = orjson.loads(replica.messages(one.key, [one.id]))
         about = one.key, one.id, rename_id, state.changes.version_of(one.id), state.renames.last_id
         # If longer names make the message too long, its text stays as it is, and then its mentions too.
-        as_stored = {name: stored.get(name) for name in ("Message", "Mentions")}
+        as_stored = {name: stored.get(name) for name in ("Message", "Mentions", "Layout")}
         for fields in (present, present | {"Message": stored["Message"]}, present | as_stored):
             if {name: member for name, member in fields.items() if member is not None} == stored:
                 return None

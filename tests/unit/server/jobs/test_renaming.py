@@ -2,25 +2,38 @@
 
 import io
 import json
+import re
 import zipfile
+from itertools import product
 from types import SimpleNamespace
 
 import pytest
 
 from raftchat.chat.accounts.account_commands import Role, set_role
-from raftchat.chat.accounts.present_names import with_mentions_renamed
+from raftchat.chat.accounts.alerts import Alert
+from raftchat.chat.accounts.present_names import with_mentions_renamed, with_present_mentions
 from raftchat.chat.accounts.renames import FORMER_NAMES_MAX, rename
 from raftchat.chat.commands import KIND_POST, Command, rename_in_message
+from raftchat.chat.handover.handovers import News
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.built_in_calls import CallSummary
 from raftchat.config import Config
+from raftchat.languages.catalog import catalog_of
+from raftchat.languages.choice import offered
 from raftchat.personal_data import audit, writings
+from raftchat.server.core.services.translation import Markdown
 from raftchat.server.jobs import message_walk, purging, renaming
 from raftchat.server.jobs.timer import accounts as account_duties
+from raftchat.server.jobs.timer.handovers import heir_text, left_behind_text
+from tests.support.bots import make_bot
 from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.team import ADMIN, Office
 from tests.support.server.worker import running
 from tests.support.waiting import wait_for
+
+_LISTS = ("/rooms", "/me", "/team", "/users", "/people", "/audit", "/hooks", "/invites")
+_FILES = ("/data", "/transcript")
+"""Downloads, which the page does not show."""
 
 
 class Registry(Office):
@@ -225,7 +238,7 @@ def test_sockets_get_the_new_name_and_no_edit_and_the_person_is_told(team):
             frames |= json.loads(socket.recv(timeout=20))
     assert (frames["Account"]["User"], frames["Changed"]["ID"], frames["Changed"]["User"]) == ("noor", id, "noor")
     assert "Edited" not in frames
-    assert frames["Post"]["Message"].startswith("An administrator renamed your account to noor.")
+    assert frames["Post"]["Message"].startswith("An administrator renamed your account to @noor.")
     assert team.ask("GET", "/team/groups", team.zoe).json()[0]["Users"] == ["noor"]
 
 
@@ -266,3 +279,125 @@ def test_only_real_mentions_in_a_text_are_renamed(team):
     kept = ["@yan li", "@yannick @yan.li", "a@yan", "`@yan`", "```\n@yan\n```", r"\@yan", "https://x.example/@yan"]
     for text, wanted in (examples | {text: text for text in kept}).items():
         assert with_mentions_renamed(team.state, text, account, list(account.former)) == wanted
+
+
+def test_new_posts_and_edits_that_mention_a_former_name_get_the_present_one(team):
+    team.renamed("yan", "noor")
+    team.finish()
+    for _ in range(3):  # The later ones could take the fast path.
+        team.write(team.bob, "ask @Yan, not yan")
+    id = team.write(team.bob, "soon edited")
+    assert team.ask("PATCH", f"/rooms/a/messages/{id}", team.bob, {"Message": "ask @yan, not yan"}).is_success
+    assert [(each["Message"], each["Mentions"]) for each in team.page()] == [("ask @noor, not yan", ["noor"])] * 4
+
+
+def test_a_post_keeps_a_former_name_if_the_present_one_would_make_it_too_long(team):
+    team.renamed("yan", "noor")
+    team.finish()
+    team.write(team.bob, text := "@yan ".ljust(FAST.message_size_max_bytes, "x"))
+    assert [(each["Message"], each["Mentions"]) for each in team.page()] == [(text, ["noor"])]
+
+
+def test_a_bots_layout_follows_in_its_mentions_and_its_chosen_people(team):
+    def layout(name):
+        chosen = {"Type": "people", "Name": "who", "Initial": [name]}
+        return [{"Type": "text", "Text": f"@{name} asks, says yan"}, {"Type": "controls", "Controls": [chosen]}]
+
+    bot = make_bot(team.worker.client, token=team.zoe)
+    team.write(team.zoe, "hello")
+    team.write(bot.token, "a request", Layout=layout("yan"))
+    team.renamed("yan", "noor")
+    team.page_before_and_after()
+    team.write(bot.token, "a later one", Layout=layout("yan"))
+    assert [each["Layout"] for each in team.page()[1:]] == [layout("noor")] * 2
+
+
+def test_the_audit_log_has_present_names_except_for_a_namesake_and_the_rename_itself(team):
+    def acts(query=""):
+        return [(each["By"], each["What"], each["Of"]) for each in team.ask("GET", f"/audit?{query}", team.zoe).json()]
+
+    member(team.worker, "kim")
+    assert team.ask("DELETE", "/users/kim", team.zoe).is_success
+    team.commit(set_role(team.account("yan"), Role.ADMIN, ADMIN))
+    team.stored("bob", "hello", "yan")
+    assert team.ask("PUT", "/rooms/yan/settings", team.yan, {"Archived": True}).is_success
+    for name in ("kim", "noor"):
+        team.renamed("yan", name)
+    assert [(what, of) for _, what, of in acts()[-5:]] == [
+        ("delete", "kim"),
+        ("role admin", "noor"),
+        ("archive room", "yan"),
+        ("rename account", "yan"),
+        ("rename account", "kim"),
+    ]
+    assert acts("by=noor") == acts("by=yan") == [("noor", "archive room", "yan")]
+
+
+def test_no_answer_has_the_former_name_but_the_record_of_the_rename(team):
+    """quentin takes part in everything, and then each route that lists something is read."""
+
+    def do(token, method, path, **body):
+        answer = team.ask(method, path, token, body or None)
+        assert answer.is_success, (path, answer.text)
+        return answer.json() if answer.content else None
+
+    def notices():
+        return [each["Post"]["Message"] for each in do(team.yan, "GET", "/search?q=from:raft-chat")]
+
+    own = member(team.worker, "quentin")
+    team.commit(set_role(team.account("quentin"), Role.ADMIN, ADMIN))
+    first = team.write(own, "my first words")
+    team.reply(team.yan, first, "welcome, @quentin")
+    poll = team.write(own, "lunch?", Poll={"Options": ["soup", "salad"]})
+    for path in (f"{first}/reactions/👍", f"{poll}/reactions/1️⃣"):
+        do(own, "PUT", f"/rooms/a/messages/{path}")
+    do(own, "PUT", f"/rooms/a/messages/{first}/task", Assignee="quentin")
+    do(own, "PUT", f"/rooms/a/pins/{first}")
+    do(own, "PUT", "/rooms/a/topic", Topic="plans")
+    do(own, "PUT", "/rooms/a/note", Text="ask @quentin", Base="")
+    do(own, "PUT", "/team/groups/crew", Users=["quentin"])
+    do(own, "PUT", "/rooms/vault/members/quentin", Role="member")
+    do(own, "POST", "/rooms/a/hooks", Label="alarms")
+    do(own, "POST", "/invites", Uses=1)
+    do(own, "POST", "/users/yan/tokens", Label="script")
+    make_bot(team.worker.client, token=own)
+    direct = do(own, "POST", "/direct", Users=["yan"])["Name"]
+    team.write(own, "hello", direct)
+    wait_for("yan is told of the token", lambda: any("quentin" in text for text in notices()))
+    team.renamed("quentin", "noor")
+    team.finish()
+
+    rooms = ["a", "vault", *(key.decode() for key in team.state.directs.people)]
+    values = {"{room}": rooms, "{id}": [first, poll], "{user}": ["noor", "yan"]}
+    paths = [path for path, methods in do(team.zoe, "GET", "/openapi.json")["paths"].items() if "get" in methods]
+    for name, choices in values.items():
+        paths = [path.replace(name, str(each)) for path in paths for each in (choices if name in path else [""])]
+    paths = [path for path in paths if "{" not in path and path.startswith(_LISTS) and not path.endswith(_FILES)]
+    found, read = set(), 0
+    for path, token in product([*paths, "/search?q=from:noor", "/search?q=welcome"], (team.zoe, team.yan, own)):
+        if (answer := team.ask("GET", path, token)).is_success and "json" in answer.headers.get("content-type", ""):
+            read += 1
+            for each in body if isinstance(body := answer.json(), list) else [body]:
+                if "quentin" in (text := re.sub(r'"FormerNames": \[.*?\]', "", json.dumps(each))):
+                    found.add(each["What"] if "rename account" in text else f"{path} {text}")
+    assert found == {"rename account"}
+    assert read > 100
+
+
+def test_a_notice_follows_the_rename_in_every_language(team):
+    news = News(1, ("a",))
+    team.renamed("yan", "noor")
+
+    def notices(name, words):
+        return [
+            *(account_duties._way_in_text(alert, name, words) for alert in (Alert.TOKEN_MADE, Alert.PASSWORD_SET)),
+            account_duties._way_in_text(Alert.RESET_LINK_MADE, name, words),
+            account_duties._entry_text(name, "vault", words),
+            account_duties._suspension_text(name, words),
+            account_duties._rename_text(name, words),
+            heir_text(name, news, words),
+            left_behind_text(name, news, words),
+        ]
+
+    for words in (Markdown(catalog_of(language)) for language in offered()):
+        assert [with_present_mentions(team.state, text, 0) for text in notices("yan", words)] == notices("noor", words)

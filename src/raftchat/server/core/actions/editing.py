@@ -26,7 +26,7 @@ from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, login_required, require_room, require_unarchived
 from raftchat.server.core.actions.link_previews import requested_link
-from raftchat.server.core.actions.message_fields import mention_members
+from raftchat.server.core.actions.message_fields import mention_members, present_draft
 from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.actions.read_access import (
     Message,
@@ -142,6 +142,7 @@ def edit_command(
     services: Services, session: Session | None, room: bytes, found: Message, by: int, draft: Draft
 ) -> Command:
     """Checks no rights. Raises Problem."""
+    draft = present_draft(services, session, draft)
     state, text = services.replica.state, draft.text
     members = {name: member for name, member in found.members.items() if name not in _OF_CONTENT}
     members |= {**mention_members(services, session, room, draft), **draft.members}

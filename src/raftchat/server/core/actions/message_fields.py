@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.present_names import present_layout, with_present_mentions
 from raftchat.chat.bots.layout import checked_layout
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, may_mention, mentions_in
 from raftchat.chat.errors import Refused
@@ -77,6 +78,18 @@ def _keeps_unread(state: ChatState, session: Session | None, room: bytes, reply:
     # message, whose session has no ID, never moves it.
     may_mark = reply.thread_only or room in state.room_settings.restricted
     return may_mark and session is not None and session.kind is SessionKind.API and session.id > 0
+
+
+def present_draft(services: Services, session: Session | None, draft: Draft) -> Draft:
+    """Return the draft with present names where it mentions former ones, as programs and old habits do."""
+    state, writer = services.replica.state, session.account.id if session else 0
+    if not state.renames or len(draft.text) > (size_max_bytes := services.config.message_size_max_bytes):
+        return draft
+    if len((text := with_present_mentions(state, draft.text, writer)).encode(errors="replace")) <= size_max_bytes:
+        draft = replace(draft, text=text)
+    if layout := draft.members.get("Layout"):
+        draft = replace(draft, members={**draft.members, "Layout": present_layout(state, layout, writer)})
+    return draft
 
 
 def mention_members(services: Services, session: Session | None, room: bytes, draft: Draft) -> Members:

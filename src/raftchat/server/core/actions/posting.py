@@ -48,7 +48,7 @@ from raftchat.server.core.access.rights import (
 )
 from raftchat.server.core.actions.auto_join import Joining
 from raftchat.server.core.actions.confirmations import Confirmations, is_accepted
-from raftchat.server.core.actions.message_fields import mention_members, reply_members, with_attachments
+from raftchat.server.core.actions.message_fields import mention_members, present_draft, reply_members, with_attachments
 from raftchat.server.core.actions.new_post import WITHOUT_PARENT, NewPost
 from raftchat.server.core.actions.read_access import message_not_found, thread_of
 from raftchat.server.core.actions.urgent import urgent_refusal
@@ -231,6 +231,8 @@ def _follow_move(services: Services, room: bytes, new: NewPost, check_at: Callab
 def _admitted_value(services: Services, session: Session | None, room: bytes, new: NewPost, marks: Members) -> bytes:
     """Encode a post, and check its name and the room's settings. `marks`: the members that tell its kind of author."""
     state, user = services.replica.state, _author(session, new)
+    if state.renames:
+        new = replace(new, draft=present_draft(services, session, new.draft))
     members = {**mention_members(services, session, room, new.draft), **new.draft.members, **marks}
     if new.reply is not None:
         if not (thread := reply_members(services, session, room, new.reply)):

@@ -31,7 +31,10 @@ async def sender_account(services: Services) -> Account:
 
 
 def encode_notice(sender: Account, text: str, members: Members | None = None) -> bytes:
-    """The value of a post by the cluster's own account, which is a bot."""
+    """The value of a post by the cluster's own account, which is a bot.
+
+    Name people in the text with `as_mention`, so that a rename finds them. Without `Mentions`, that notifies nobody.
+    """
     return encode_post(sender.name, text, {**(members or {}), "Bot": True})
 
 

@@ -7,6 +7,7 @@ from math import inf
 
 import orjson
 
+from raftchat.chat.accounts.present_names import with_present_mentions
 from raftchat.chat.messages.keys import content_of
 from raftchat.chat.messages.message import repeatable
 from raftchat.chat.rooms.my_rooms import RecordChanged
@@ -100,8 +101,14 @@ def thread_members(services: Services, segment: bytes, parent: int) -> bytes | N
 
 
 def mentions(services: Services, room: bytes, encoded_text: bytes) -> bytes:
-    """Return a text's encoded `Mentions` field with a trailing comma, or empty bytes if the text mentions nobody."""
-    names = mentions_of(services.replica.state, room, orjson.loads(b'"%b"' % encoded_text))
+    """Return a text's encoded `Mentions` field with a trailing comma, or empty bytes if the text mentions nobody.
+
+    Raises ValueError if the text must be changed, which leaves the post to Python.
+    """
+    state, text = services.replica.state, orjson.loads(b'"%b"' % encoded_text)
+    if with_present_mentions(state, text, 0) != text:
+        raise ValueError("the text mentions a former name")
+    names = mentions_of(state, room, text)
     return b'"Mentions":%b,' % orjson.dumps(names) if names else b""
 
 

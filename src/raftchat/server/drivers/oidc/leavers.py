@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.lapses import Lapse
 from raftchat.chat.accounts.renewals import Renewal
-from raftchat.chat.conversation.escaping import as_text
+from raftchat.chat.conversation.escaping import as_mention
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.login_methods import has_password_login
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
@@ -86,6 +86,6 @@ async def tell_of_leaver(services: Services, account_id: int, revision: int) -> 
         text = "🔐 " + Markdown(await load_catalog_for(state, admin)).t(
             "Single sign-on no longer admits {name}, whose password or API tokens still work. If this person has left,"
             " disable the account.",
-            name=as_text(account.name),
+            name=as_mention(account.name),
         )
         await post_once(services, {sender.id, admin}, encode_notice(sender, text), f"leaver {revision}")

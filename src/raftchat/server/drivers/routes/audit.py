@@ -12,6 +12,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.alerts import Alert
+from raftchat.chat.audit.names import with_present_names
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.audit.rows import DAILY_MAX, SURPLUS_MAX
 from raftchat.common.spreadsheet import as_json_cell
@@ -69,7 +70,8 @@ class Act(Shape):
     errors=(400, 401, 403, 503),
     description=(
         f"{api.ADMINISTRATORS} The operations of administrators, of owners of private rooms, and of people on their own"
-        " second factors. Each record says who did what, and from which address. An operation is recorded before it"
+        " second factors. Each record says who did what, and from which address. Accounts have their present"
+        " names, except in `rename account`. An operation is recorded before it"
         " runs, so the log can list one that was then refused. Each node also logs it. Records stay until the age of"
         f" `/team/audit-limit`, but if an account that is no administrator makes more than {DAILY_MAX:,} in a day,"
         f" only its newest {SURPLUS_MAX:,} further ones stay."
@@ -105,7 +107,8 @@ async def _get_audit(services: Services, request: Request) -> Response:
 
     after = 0 if since_ms is None else audit.first_id_at(state, time_corrections.ordered_from_ms(since_ms, now_ms)) - 1
     end = last_index + 1 if until_ms is None else audit.first_id_at(state, until_ms)
-    wanted = _Filter(after, end if before is None else min(before, end), by, part, has_wanted_date)
+    by_names = [by, account.name] if by and (account := state.accounts.named(by)) else [by] * bool(by)
+    wanted = _Filter(after, end if before is None else min(before, end), by_names, part, has_wanted_date)
     if is_csv:
         batches = _batches(services, request, wanted, newest_first=False)
         return csv_response(services, "audit", _COLUMNS, (map(_row, acts) async for acts in batches))
@@ -122,13 +125,14 @@ class _Filter(NamedTuple):
     after: int
     before: int
     """Only records between these two IDs."""
-    by: str
+    by: list[str]
+    """The name that was asked for, and the present name of its account. Empty: anybody."""
     part: str
     has_wanted_date: Callable[[AuditRecord], bool]
 
     def matching(self, records: Iterable[AuditRecord]) -> list[Act]:
         records = filter(self.has_wanted_date, records)
-        acts = [_act(record) for record in records if not self.by or is_same(record.by, self.by)]
+        acts = [_act(record) for record in records if not self.by or any(is_same(record.by, name) for name in self.by)]
         return [act for act in acts if not self.part or any(contains(text, self.part) for text in _searched(act))]
 
 
@@ -142,7 +146,7 @@ async def _batches(
         require_current(services, caller.session)
         administrator(services, caller)
         after, before = (after, records[-1].id) if newest_first else (records[-1].id, before)
-        yield wanted.matching(records)
+        yield wanted.matching(with_present_names(services.replica.state, record) for record in records)
         await slices.pause_if_due()
 
 

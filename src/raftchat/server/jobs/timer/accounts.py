@@ -9,7 +9,7 @@ from functools import partial
 
 from raftchat.chat.accounts.alerts import Alert, AlertPosted, Pending
 from raftchat.chat.accounts.externals import EndAccess
-from raftchat.chat.conversation.escaping import as_room, as_text
+from raftchat.chat.conversation.escaping import as_mention, as_room, as_text
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import sentences
 from raftchat.server.core.access.commits import commit_change
@@ -83,12 +83,12 @@ def _rename_text(name: str, words: Markdown) -> str:
     return words.t(
         "An administrator renamed your account to {name}. Your messages show the new name, and you log in with it."
         " Your password, rooms and tokens stay as they are.",
-        name=as_text(name),
+        name=as_mention(name),
     )
 
 
 def _way_in_text(alert: Alert, by: str | None, words: Markdown) -> str:
-    name = words.t("An administrator") if by is None else as_text(by)
+    name = words.t("An administrator") if by is None else as_mention(by)
     what = {
         Alert.TOKEN_MADE: words.t("{name} made an API token for your account, and can read as you with it.", name=name),
         Alert.PASSWORD_SET: words.t("{name} set the password of your account.", name=name),
@@ -98,7 +98,7 @@ def _way_in_text(alert: Alert, by: str | None, words: Markdown) -> str:
 
 
 def _entry_text(by: str | None, room: str, words: Markdown) -> str:
-    name = words.t("An administrator") if by is None else as_text(by)
+    name = words.t("An administrator") if by is None else as_mention(by)
     return "🔐 " + words.t(
         "{name} entered your private room {room} as an administrator, and can read all its messages.",
         name=name,
@@ -111,7 +111,7 @@ def _sign_up_text(name: str, pending: Pending, words: Markdown) -> str:
         "Single sign-on created the member's account {name} for the provider's user {user}. If that is one of your"
         " external people, delete it, and ask them to choose Connect in their external account. To stop these notices,"
         " set {flag}. People in those groups are reported only if they needed an invite.",
-        name=as_text(name),
+        name=as_mention(name),
         user=as_text(pending.detail),
         flag="`--oidc-allowed-groups`",
     )
@@ -121,7 +121,7 @@ def _suspension_text(name: str, words: Markdown) -> str:
     return "🔐 " + words.t(
         "The account {name} was disabled, because single sign-on no longer admits this person. What they set up for"
         " others, such as bots, may still work. The account’s menu under Users lists it.",
-        name=as_text(name),
+        name=as_mention(name),
     )
 
 

@@ -7,7 +7,7 @@ import logging
 from collections.abc import Callable, Iterable
 from functools import partial
 
-from raftchat.chat.conversation.escaping import as_room, as_text
+from raftchat.chat.conversation.escaping import as_mention, as_room, as_text
 from raftchat.chat.handover.handovers import ADMINISTRATORS, HandoverTold, News
 from raftchat.chat.handover.holdings import groups_held, rooms_held
 from raftchat.server.core.access.commits import commit_change
@@ -45,13 +45,13 @@ def heir_text(name: str | None, news: News, words: Markdown) -> str:
     if name is None:
         head = words.t("You have taken these over from a deleted account:")
     else:
-        head = words.t("You have taken these over from {name}:", name=as_text(name))
+        head = words.t("You have taken these over from {name}:", name=as_mention(name))
     advice = words.t("The webhooks keep their secret URLs. Replace those that their former owner must not use.")
     return "\n\n".join([f"📦 {head}", _lines(news, words), *[advice] * bool(news.hooks)])
 
 
 def left_behind_text(name: str, held: News, words: Markdown) -> str:
-    head = words.t("The account {name} is disabled, and nobody looks after these:", name=as_text(name))
+    head = words.t("The account {name} is disabled, and nobody looks after these:", name=as_mention(name))
     advice = words.t("Its webhooks and reminders have stopped.") if held.hooks or held.reminders else ""
     way = words.t("To name a successor, choose “Hand over” in the account’s menu under Users.")
     return f"📦 {head}\n\n{_lines(held, words)}\n\n{f'{advice} {way}'.strip()}"

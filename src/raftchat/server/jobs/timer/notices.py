@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from raftchat.chat.accounts.present_names import present_content
-from raftchat.chat.conversation.escaping import as_room, as_text
+from raftchat.chat.conversation.escaping import as_mention, as_room, as_text
 from raftchat.chat.schedule.commands import REMINDER_SIGN
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import ChatState
@@ -58,7 +58,7 @@ def _place(state: ChatState, item: Item, words: Markdown) -> _Place:
     if (names := state.directs.names(item.key, state.accounts)) is None:
         return _Place(room=as_room(item.key.decode()))
     others = [name for name in names if name != state.accounts.by_id[item.account].name]
-    return _Place(names=", ".join(words.isolated(as_text(name)) for name in others))
+    return _Place(names=", ".join(words.isolated(as_mention(name)) for name in others))
 
 
 def _stopped(words: Markdown, place: _Place) -> str:

@@ -83,7 +83,7 @@ def test_leaver_without_a_login_loses_api_tokens_after_a_day(new_company: NewCom
     assert who(company.script) == (None if how == "left the group" else "ann")
     company.go_by(1.1)
     assert (who(company.script), who(company.ada)) == (None, "ada")
-    assert sum("The account ann was disabled" in each for each in company.told()) == 1
+    assert sum("The account @ann was disabled" in each for each in company.told()) == 1
     assert company.ada.get("/audit").json()[-1]["What"] == "disable by sign-on"
 
 
@@ -236,4 +236,4 @@ def test_last_administrator_stays_enabled_and_is_reported(new_company: NewCompan
     company.ada = company.script_of(company.ada)
     del company.provider.refresh_tokens["ada"]
     company.go_by(1, 12, 12)
-    assert sum("no longer admits ada" in each for each in company.told()) == 1
+    assert sum("no longer admits @ada" in each for each in company.told()) == 1

@@ -136,7 +136,7 @@ def test_administrators_are_told_if_a_person_no_longer_admitted_has_an_api_token
     LEAVING[how](office.provider)
     go_by(office, 1)
     told = [each["Post"]["Message"] for each in ada.get("/me/inbox").json()]
-    assert sum("no longer admits ann" in each for each in told) == is_told
+    assert sum("no longer admits @ann" in each for each in told) == is_told
 
 
 @pytest.mark.slow

@@ -82,7 +82,7 @@ def test_successor_gets_rooms_groups_hooks_reminders_and_tasks_and_is_told_once(
     assert club.rooms_in("/me/tasks", club.cat) == club.rooms_in("/me/scheduled", club.cat) == ["chess"]
     (notice,) = club.notices(club.cat)
     assert notice.splitlines()[:7] == [
-        *("📦 You have taken these over from bob:", "", "- Rooms: #chess", "- Groups: players"),
+        *("📦 You have taken these over from @bob:", "", "- Rooms: #chess", "- Groups: players"),
         *("- Webhooks in #chess", "- Reminders for #chess", "- 1 open task"),
     ]
     assert club.notices(club.ada) == []

@@ -79,7 +79,7 @@ def test_only_a_member_invite_lets_a_suspected_external_person_sign_up(company, 
 def test_administrators_are_told_of_a_sign_up_unless_an_allowed_group_is_required(company):
     company.office.person("1234", preferred_username="stranger")
     (told,) = company.alerts(company.ada)
-    assert "member's account stranger" in told
+    assert "member's account @stranger" in told
     object.__setattr__(company.worker.config, "oidc_allowed_groups", ("staff",))
     company.office.person("5678", groups=["staff"])
     assert company.alerts(company.ada) == [told]
