@@ -83,8 +83,12 @@ def manage_people(day):
     listed(day, "dan", "factor list")
     day.run("dan", "token logout")
     run(day, "ada", "factor require", "factor remove dan", "user reset dan --password-file password")
-    run(day, "ada", "user reset-link dan", "token create --user dan")
-    day.run("ada", f"user revoke {max(each['ID'] for each in listed(day, 'ada', 'user grants'))}")
+    day.run("ada", "user reset-link dan")
+    day.tokens["dan"] = day.run("ada", "token create --user dan").strip()
+    granted = max(each["ID"] for each in listed(day, "ada", "user grants"))
+    if day.is_main:  # Its alerts leave a direct room in the export, but only if they come before dan is deleted.
+        day.wait("dan", "/me/inbox", bool)
+    day.run("ada", f"user revoke {granted}")
     day.ask("ada", "PUT /team/profile", Closed=True)
     run(
         day,

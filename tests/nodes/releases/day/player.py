@@ -5,6 +5,7 @@ import os
 import re
 import shlex
 import subprocess
+import sys
 import time
 from pathlib import Path
 
@@ -22,6 +23,8 @@ ENTRIES_MAX = 900
 TIMEOUT_S = 60
 _NO_WAITING = '{"password_memory_kib": 8, "mail_delay_ms": 0}'
 _UNCOMPARED_HEADERS = ("date", "content-length")
+_CALL_SECONDS = re.compile(r'(Seconds\\*": ?|\\u00b7 )\d(?=[,}]| s\b)')
+"""Matches a call's duration below ten seconds in JSON, as a field and in its text. It depends on the machine's load."""
 
 
 class Day:
@@ -45,6 +48,7 @@ class Day:
         """The requests, methods, tools, commands, flags and frames that worked."""
         self.surprises = []
         self._python = python
+        self.is_main = python == [sys.executable]
         self.name_port(self.url, "node")
         self.name_port(self.cluster.peers[0], "peer")
         self.spare_peer = self.name_port(self.cluster.new_peer_url(), "spare peer")
@@ -78,7 +82,7 @@ class Day:
 
     def note(self, title, answer, varies=""):
         title = re.sub(r"(?=[\w-]*[\dA-Z])(?<![.\w])[\w-]{22,}|C0\w{9}|\d{4,}", "…", title)
-        answer = json.loads(json.dumps(answer).replace(str(self.folder), "FOLDER"))
+        answer = json.loads(_CALL_SECONDS.sub(r"\g<1>0", json.dumps(answer)).replace(str(self.folder), "FOLDER"))
         self.recording.steps.append(Step(title, _blurred(answer, varies.split()), time.time()))
 
     def outcome(self, what, *, worked, refused):
