@@ -10,7 +10,7 @@ import logging
 
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.trusted_time import trusted_time
 
 log = logging.getLogger(__name__)
@@ -32,7 +32,7 @@ class AuditExpiry:
     async def serve(self) -> None:
         """As the leader, remove all expired records. Raises Problem."""
         services, replica = self._services, self._services.replica
-        while replica.replayed and services.is_ready and services.link.leads:
+        while leads(services):
             latest_ms = max(int(replica.log_time_ms), services.time_ms())
             if not replica.state.audit_limit.next_step(replica.state, latest_ms):
                 return

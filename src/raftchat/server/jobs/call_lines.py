@@ -32,8 +32,8 @@ from raftchat.server.core.actions.writers import propose
 from raftchat.server.core.calls.participants import refusal_of
 from raftchat.server.core.calls.rosters import RETURN_S, Call, Rosters
 from raftchat.server.core.http.problems import Problem, failed_post
-from raftchat.server.core.services.faults import Postponed
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.faults import Postponed, Waiting
+from raftchat.server.core.services.services import Services, leads
 
 log = logging.getLogger(__name__)
 
@@ -64,22 +64,18 @@ class CallLines:
 
     async def run(self) -> None:
         """For one worker of each node."""
-        services, failure, leads = self._services, "", False
+        services, is_leader = self._services, False
+        waiting = Waiting(log, "The line of a call cannot be written yet")
         while True:
             with suppress(TimeoutError):
                 await asyncio.wait_for(self._has_news.wait(), _LOOK_S)
             self._has_news.clear()
-            if not leads:
+            if not is_leader:
                 self._stand_by()
-            if not (leads := services.replica.replayed and services.is_ready and services.link.leads):
+            if not (is_leader := leads(services)):
                 continue
-            try:
+            with waiting.attempt():
                 await self.look()
-                failure = ""
-            except Problem as problem:
-                if problem.code != failure:
-                    log.warning("The line of a call cannot be written yet: %s", problem.code)
-                failure = problem.code
 
     def _on_change(self, call: Call) -> None:
         self._has_news.set()

@@ -24,7 +24,7 @@ from raftchat.file_text.output import Text
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.files.text_reading import Interrupted, ReaderNotStarted, text_of
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 
 log = logging.getLogger(__name__)
 
@@ -69,7 +69,7 @@ class FileTextJob:
     async def catch_up(self) -> None:
         """Read and list files, until none is left that can be read now."""
         services, replica = self._services, self._services.replica
-        while replica.replayed and services.is_ready and services.link.leads:
+        while leads(services):
             file, must_list = self._next_file(), replica.state.files.texts.unlisted_below
             if not (file or must_list) or not await services.keeps_up():
                 return

@@ -31,7 +31,7 @@ from raftchat.server.core.files.worker_files import WorkerFiles
 from raftchat.server.core.http.problems import Problem, failed_change
 from raftchat.server.core.links.fetches import Fetches
 from raftchat.server.core.links.urls import NoPreview
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 
 log = logging.getLogger(__name__)
 
@@ -65,7 +65,7 @@ class LatePreviews:
 
     def _may_have_work(self) -> bool:
         services, replica = self._services, self._services.replica
-        return bool(replica.state.preview_requests) and replica.replayed and services.is_ready and services.link.leads
+        return bool(replica.state.preview_requests) and leads(services)
 
     def _start_fetches(self) -> None:
         for id, request in self._services.replica.state.preview_requests.waiting.items():

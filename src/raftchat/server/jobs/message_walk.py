@@ -12,17 +12,12 @@ from raftchat.search.find import Found, Search
 from raftchat.search.query import Query
 from raftchat.server.core.http.problems import failed_change, no_leader
 from raftchat.server.core.services.search import reading
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.time_slices import TimeSlices
 
 _BATCH = 200
 _BATCH_PAUSE_S = 0.05
 """Each change is a frame for every reader of its room, and sockets that fall behind are cut off."""
-
-
-def leads(services: Services) -> bool:
-    """Whether this worker's node is the leader, and the worker has its state."""
-    return services.replica.replayed and services.is_ready and services.link.leads
 
 
 async def batches_of(services: Services, wanted: Query, before: int) -> AsyncIterator[list[Found]]:

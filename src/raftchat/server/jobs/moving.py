@@ -25,7 +25,7 @@ from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.http.problems import Problem, failed_change
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.search import reading
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 
 log = logging.getLogger(__name__)
 
@@ -60,8 +60,7 @@ class Moving:
         """Propose one batch of each order, and return how many messages were moved."""
         services, moved, has_failed = self._services, 0, False
         for id in list(services.replica.state.moves.orders):
-            leads = services.replica.replayed and services.is_ready and services.link.leads
-            if leads and id not in self._postponed and (order := services.replica.state.moves.orders.get(id)):
+            if leads(services) and id not in self._postponed and (order := services.replica.state.moves.orders.get(id)):
                 try:
                     with self._postponed.on_error(id):
                         moved += await self._move_batch(order)

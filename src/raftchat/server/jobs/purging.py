@@ -21,8 +21,8 @@ from raftchat.search.find import Found
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.search import reading
-from raftchat.server.core.services.services import Services
-from raftchat.server.jobs.message_walk import batches_of, commit_batch, leads
+from raftchat.server.core.services.services import Services, leads
+from raftchat.server.jobs.message_walk import batches_of, commit_batch
 
 log = logging.getLogger(__name__)
 

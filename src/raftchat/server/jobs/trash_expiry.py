@@ -10,7 +10,7 @@ from raftchat.chat.rooms.trash import UNDATED, ExpireRoom
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.trusted_time import trusted_time
 
 log = logging.getLogger(__name__)
@@ -33,7 +33,7 @@ class TrashExpiry:
     async def serve(self) -> None:
         """As the leader, remove the trash's expired rooms, and give restored ones an expiry date. Raises Problem."""
         services, state = self._services, self._services.replica.state
-        if not (services.replica.replayed and services.is_ready and services.link.leads):
+        if not leads(services):
             return
         for key in list(state.trash.rooms):
             if key not in self._postponed:

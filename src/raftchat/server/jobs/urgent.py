@@ -9,7 +9,7 @@ from raftchat.chat.attention.rule import is_quiet
 from raftchat.chat.urgent.messages import Ring
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 
 _LOOK_S = 0.5
 _PEOPLE_MAX = 100
@@ -25,7 +25,7 @@ class Ringing:
         services = self._services
         while True:
             await asyncio.sleep(_LOOK_S)
-            if services.replica.replayed and services.is_ready and services.link.leads:
+            if leads(services):
                 with suppress(Problem):  # The next look finds the same people.
                     await self.look()
 

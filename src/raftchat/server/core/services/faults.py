@@ -165,3 +165,25 @@ class Postponed:
             self._faults.note(self._doing, cause, item=item)
             self._until_s = {each: until_s for each, until_s in self._until_s.items() if each in self}
             self._until_s[item] = self._clock_s() + POSTPONED_S
+
+
+class Waiting:
+    """Logs why a background task must wait, once until the cause changes or the task succeeds."""
+
+    def __init__(self, logger: logging.Logger, what: str, also: tuple[type[Exception], ...] = ()) -> None:
+        """`what` begins the warning. A Problem makes the task wait, and so does an error of the types `also`."""
+        self._logger, self._what, self._errors = logger, what, (Problem, *also)
+        self._cause: str | None = None
+
+    @contextmanager
+    def attempt(self) -> Iterator[None]:
+        """Run one round of the task, and suppress an error that makes it wait."""
+        try:
+            yield
+        except self._errors as error:
+            cause = error.code if isinstance(error, Problem) else str(error)
+            if cause != self._cause:
+                self._logger.warning("%s: %s", self._what, cause)
+            self._cause = cause
+        else:
+            self._cause = None

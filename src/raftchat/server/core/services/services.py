@@ -170,3 +170,8 @@ class Services:
             await self.wait_applied(0)
         if to_change and not self.replica.caught_up:
             await self.wait_current()
+
+
+def leads(services: Services) -> bool:
+    """Whether this worker may do the leader's jobs: its node leads, and it has replayed the log."""
+    return services.replica.replayed and services.is_ready and services.link.leads

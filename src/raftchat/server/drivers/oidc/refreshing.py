@@ -23,7 +23,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.mail.queueing import note_verified
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.job_failures import JobFailures, Work
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.failures import Failed, invalid, unavailable
 from raftchat.server.drivers.oidc.leavers import Refusals, lapse, next_unvouched, tell_of_leaver
@@ -58,7 +58,7 @@ class Refreshing:
             await self.round()
 
     async def round(self) -> None:
-        if not self._leads:
+        if not leads(self._services):
             return
         replica, now_s = self._services.replica, self._services.clock_s()
         self._retry_s = {account: at_s for account, at_s in self._retry_s.items() if at_s > now_s}
@@ -68,19 +68,14 @@ class Refreshing:
         due = [id for id in due if id not in self._postponed]
 
         async def work() -> None:
-            while due and self._leads:
+            while due and leads(self._services):
                 with self._postponed.on_error(account := due.pop()):
                     await self._try(account)
 
         await asyncio.gather(*(work() for _ in due[:_AT_ONCE]))
         with suppress(Problem):  # The next round finds it again.
-            while self._provider and self._leads and (account := next_unvouched(self._services)):
+            while self._provider and leads(self._services) and (account := next_unvouched(self._services)):
                 await lapse(self._services, account)
-
-    @property
-    def _leads(self) -> bool:
-        services = self._services
-        return services.replica.replayed and services.is_ready and services.link.leads
 
     def _is_watched(self, account: int) -> bool:
         """Whether the account is to be disabled when its person leaves."""
@@ -99,7 +94,7 @@ class Refreshing:
             has_login = bool(state.renewals.live_logins(state, account, now_ms))
             if not has_login and not self._is_watched(account):
                 await self._commit(Drop(account, renewal.revision))
-            elif self._leads:
+            elif leads(self._services):
                 await self._refresh(account, renewal, has_login)
         except Problem as problem:
             self._retry_s[account] = services.clock_s() + min(_RETRY_S, services.config.oidc_login_age_ms / 10_000)

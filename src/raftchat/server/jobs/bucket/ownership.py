@@ -15,7 +15,7 @@ from raftchat.chat.files.bucket import RENEWALS_LEVEL, NoteMarked, NoteRenewed
 from raftchat.chat.files.marker import ABSENT, Inquiry, Marker
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.files.bucket import ask_bucket, bucket_path, claim_of, member_reports
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 
 log = logging.getLogger(__name__)
 
@@ -44,8 +44,7 @@ class Ownership:
 
     @property
     def leads(self) -> bool:
-        services, replica = self._services, self._services.replica
-        return replica.replayed and services.is_ready and services.link.leads
+        return leads(self._services)
 
     async def confirm(self, *, has_stored: bool = False) -> bool:
         """Whether this node leads the cluster that owns the bucket. Raises Problem.

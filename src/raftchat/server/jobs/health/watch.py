@@ -18,6 +18,7 @@ from raftchat.chat.cluster.health import Announce, Delivered, NoteBackup, OpenPr
 from raftchat.config import CRASH_LOOP_MIN
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.faults import Waiting
 from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.health import news, notices, templates
@@ -74,19 +75,16 @@ class HealthWatch:
 
     async def run(self, *, is_deputy: bool = False) -> None:
         """Check periodically. All workers but the primary one are deputies, which only tell of their node's crashes."""
-        failure, interval_s = "", self._services.config.health_interval_ms / 1000
+        interval_s = self._services.config.health_interval_ms / 1000
+        waiting = Waiting(log, "Administrators cannot be told of the cluster's health yet")
         for pause_s, only_crashes in chain([(_EARLY_SHARE * interval_s, True)], repeat((interval_s, is_deputy))):
             await asyncio.sleep(pause_s)
             try:
-                if not only_crashes or await self._has_untold_crash_loop():
-                    await self.check()
-                failure = ""
+                with waiting.attempt():
+                    if not only_crashes or await self._has_untold_crash_loop():
+                        await self.check()
             except TimeoutError, ConnectionError:
                 continue  # The Raft process hangs or has ended, so another node will lead.
-            except Problem as problem:
-                if problem.code != failure:
-                    log.warning("Administrators cannot be told of the cluster's health yet: %s", problem.code)
-                failure = problem.code
             except Exception as error:
                 # Also damage to the table, which must not end the worker that would tell of it.
                 self._services.faults.note("checking the cluster's health", error)

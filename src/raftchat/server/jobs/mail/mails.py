@@ -22,7 +22,7 @@ from raftchat.net.mail_addresses import mails_per_minute
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.mail.loading import load_smtp
 from raftchat.server.core.mail.secret import secret_of
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.jobs.mail import missed, schedule
 from raftchat.server.jobs.mail.composing import Draft, outcome_without_sending
@@ -85,7 +85,7 @@ class Mails(Kind[Delivery]):
             if not self._replica.state.mail_settings.salt:
                 continue
             await load_smtp()  # On followers too: when the alarm needs it, the disk may hang.
-            if self._leads() and self._replica.state.mail_queue.failures:
+            if leads(self._services) and self._replica.state.mail_queue.failures:
                 await tell_of_failures(self._services)
             if self._is_sending():
                 try:
@@ -96,11 +96,8 @@ class Mails(Kind[Delivery]):
                 finally:
                     self._close_all()
 
-    def _leads(self) -> bool:
-        return self._services.is_ready and self._services.link.leads and self._replica.replayed
-
     def _is_sending(self) -> bool:
-        return self._replica.state.mail_settings.is_on and self._leads()
+        return self._replica.state.mail_settings.is_on and leads(self._services)
 
     async def _find_and_tell(self) -> None:
         finder = None

@@ -20,7 +20,7 @@ from raftchat._log import LogError
 from raftchat.chat.addresses import target_of
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.jobs.outgoing import request
 from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Post, Receiver, Report, Verdict
 
@@ -111,9 +111,8 @@ class _Lane[R: Receiver]:
             await asyncio.sleep(max(_POLL_INTERVAL_S, len(self._runs) * _POLL_INTERVAL_PER_RUN_S))
 
     def _may_send(self, receiver: R) -> bool:
-        services, kind = self._services, self._kind
-        leads = services.is_ready and services.link.leads and services.replica.replayed
-        return leads and receiver.id in kind.receivers() and kind.may_send(receiver)
+        kind = self._kind
+        return leads(self._services) and receiver.id in kind.receivers() and kind.may_send(receiver)
 
     def _is_current(self, run: _Run[R]) -> bool:
         return run.started_at == run.receiver.started_at and self._may_send(run.receiver)

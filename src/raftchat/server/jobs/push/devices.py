@@ -20,7 +20,7 @@ from raftchat.chat.urgent.limits import REPEAT_MS
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.calls.rosters import RING_S
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.services.translation import load_catalog_for
 from raftchat.server.core.views.inbox import unread_count
@@ -82,9 +82,7 @@ class Devices(Kind[Device]):
 
     def _is_pushing(self) -> bool:
         services, push = self._services, self._replica.state.push
-        return (
-            push.is_on and bool(push.devices) and services.is_ready and services.link.leads and self._replica.replayed
-        )
+        return push.is_on and bool(push.devices) and leads(services)
 
     async def _follow_log(self, backlog: Backlog, wake: Callable[[], None]) -> None:
         clock_s = self._services.clock_s

@@ -11,7 +11,7 @@ from raftchat.chat.attention.push import NoteProgress, Outcome, WarnDevices
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.trusted_time import trusted_time
 
 _POLL_S = 5
@@ -26,7 +26,7 @@ async def watch(services: Services) -> None:
     followed_s = services.clock_s()
     while True:
         await asyncio.sleep(_POLL_S)
-        if not (services.is_ready and services.link.leads and services.replica.replayed):
+        if not leads(services):
             followed_s = services.clock_s()
             continue
         with suppress(Problem):  # The next round finds them again.

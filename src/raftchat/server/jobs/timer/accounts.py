@@ -14,10 +14,9 @@ from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import sentences
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
-from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.mail.queueing import mail_notice
-from raftchat.server.core.services.faults import Postponed
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.faults import Postponed, Waiting
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
 from raftchat.server.core.services.trusted_time import trusted_time
 
@@ -153,19 +152,15 @@ class AccountDuties:
 
     async def run(self) -> None:
         """For one worker of each node."""
-        services, failure = self._services, ""
+        services = self._services
+        waiting = Waiting(log, "Ends of external people's access and security alerts wait")
         while True:
             await asyncio.sleep(_LOOK_S)
-            if not (services.replica.replayed and services.is_ready and services.link.leads):
+            if not leads(services):
                 continue
-            try:
+            with waiting.attempt():
                 await self._end_access()
                 await self._post_alerts()
-                failure = ""
-            except Problem as problem:
-                if problem.code != failure:
-                    log.warning("Ends of external people's access and security alerts wait: %s", problem.code)
-                failure = problem.code
 
     async def _end_access(self) -> None:
         services, state = self._services, self._services.replica.state

@@ -11,7 +11,7 @@ from raftchat.server.core.bot_endpoints.status import status_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.answer_tails import AnswerTails
 from raftchat.server.core.services.faults import Postponed
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 
 log = logging.getLogger(__name__)
 
@@ -35,7 +35,7 @@ class AnswerDuties:
         services, failures = self._services, set[str]()
         while True:
             await asyncio.sleep(_LOOK_S)
-            if not (services.replica.replayed and services.is_ready and services.link.leads):
+            if not leads(services):
                 continue
             told, failures = failures, set()
             for id, answer in list(services.replica.state.answers.open.items()):

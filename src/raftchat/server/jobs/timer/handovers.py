@@ -12,9 +12,8 @@ from raftchat.chat.handover.handovers import ADMINISTRATORS, HandoverTold, News
 from raftchat.chat.handover.holdings import groups_held, rooms_held
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
-from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.faults import Postponed
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.faults import Postponed, Waiting
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
 
 log = logging.getLogger(__name__)
@@ -66,21 +65,16 @@ class HandoverNotices:
 
     async def run(self) -> None:
         """Post the due notices whenever this node leads. One worker of each node runs this."""
-        failure = ""
+        waiting = Waiting(log, "Notices about handovers wait")
         while True:
             await asyncio.sleep(_LOOK_S)
-            try:
+            with waiting.attempt():
                 await self.serve()
-                failure = ""
-            except Problem as problem:
-                if problem.code != failure:
-                    log.warning("Notices about handovers wait: %s", problem.code)
-                failure = problem.code
 
     async def serve(self) -> None:
         """Post the notices that have not changed since the last call. Raises Problem."""
         services = self._services
-        if not (services.replica.replayed and services.is_ready and services.link.leads):
+        if not leads(services):
             return
         pending = services.replica.state.handovers.news
         before, self._seen = self._seen, dict(pending)

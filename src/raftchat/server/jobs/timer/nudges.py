@@ -22,9 +22,8 @@ from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.asked import Question
 from raftchat.server.core.actions.read_access import Message, stored_message
 from raftchat.server.core.actions.system_account import direct_room, encode_notice, post_once, sender_account
-from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.faults import Postponed
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.faults import Postponed, Waiting
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.translation import Markdown, catalog_for, load_catalog_for
 from raftchat.server.core.views.directory import shown_name
 
@@ -42,26 +41,15 @@ class NudgeSender:
 
     async def run(self) -> None:
         """For one worker of each node."""
-        failure = ""
+        waiting = Waiting(log, "Reminders to those who have not answered wait", also=(LogError,))
         while True:
             await asyncio.sleep(_LOOK_S)
-            try:
+            with waiting.attempt():
                 await self.serve()
-                failure = ""
-            except (Problem, LogError) as error:
-                if repr(error) != failure:
-                    why = error.code if isinstance(error, Problem) else error
-                    log.warning("Reminders to those who have not answered wait: %s", why)
-                failure = repr(error)
-
-    @property
-    def _leads(self) -> bool:
-        services = self._services
-        return services.replica.replayed and services.is_ready and services.link.leads
 
     async def serve(self) -> None:
         """Send all nudges that have not finished, oldest first. Raises Problem."""
-        latest = self._services.replica.state.nudges.latest if self._leads else {}
+        latest = self._services.replica.state.nudges.latest if leads(self._services) else {}
         for id, nudge in [(id, nudge) for id, nudge in latest.items() if not nudge.is_finished]:
             if id not in self._postponed:
                 with self._postponed.on_error(id):
@@ -77,7 +65,7 @@ class NudgeSender:
             up_to, missing = state.nudges.latest[id].up_to, question.missing_among(await question.asked())
             left = [each for each in missing if each.id > up_to and each.id != nudge.by]
             for batch in batched(left, BATCH, strict=False):
-                if not self._leads:
+                if not leads(self._services):
                     return
                 if not await self._write_to(batch, question, nudge):
                     break

@@ -27,7 +27,7 @@ from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
 from raftchat.server.core.views.directory import shown_name
 
@@ -136,9 +136,7 @@ class TaskNotices:
     async def serve(self, now_s: float) -> None:
         """Post the notices that are due. Raises Problem, and the log's read errors."""
         services, tasks = self._services, self._services.replica.state.tasks
-        if not (
-            (tasks.news or tasks.expired) and services.replica.replayed and services.is_ready and services.link.leads
-        ):
+        if not ((tasks.news or tasks.expired) and leads(services)):
             return
         self._looks.append((now_s, services.replica.applied_index))
         while self._looks and self._looks[0][0] <= now_s - UNDO_S:

@@ -27,7 +27,7 @@ from raftchat.server.core.actions.system_account import direct_room, encode_noti
 from raftchat.server.core.actions.writers import propose
 from raftchat.server.core.http.problems import Problem, failed_post
 from raftchat.server.core.services.faults import Postponed
-from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.services import Services, leads
 from raftchat.server.core.services.translation import load_catalog_for
 from raftchat.server.core.services.trusted_time import trusted_time
 from raftchat.server.core.views.scheduled import LATE_MAX_HOURS
@@ -69,18 +69,13 @@ class Timer:
         # The estimate of the log's time stands still while the machine is suspended.
         return max(self._services.replica.log_time_ms, self._services.time_ms())
 
-    @property
-    def _leads(self) -> bool:
-        services = self._services
-        return services.replica.replayed and services.is_ready and services.link.leads
-
     def _next_ms(self) -> float:
         state = self._services.replica.state
         return 0 if state.schedule.is_just_restored else min(state.schedule.rows.next_ms, state.status_ends.next_ms)
 
     def _wait_s(self) -> float:
         """Until the next thing is due. Only a leader has any."""
-        return (self._next_ms() - self._now_ms()) / 1000 if self._leads else _LOOK_S
+        return (self._next_ms() - self._now_ms()) / 1000 if leads(self._services) else _LOOK_S
 
     def _may_be_ahead(self) -> bool:
         """Whether the log's time is ahead of the wall clock, or was so at the last `Tick`."""
@@ -98,7 +93,7 @@ class Timer:
     async def serve(self) -> None:
         """All that is due. Raises the first failure of a batch, once its other items are served."""
         services = self._services
-        while self._leads and self._has_work() and await services.keeps_up():
+        while leads(self._services) and self._has_work() and await services.keeps_up():
             state, time = services.replica.state, await trusted_time(services)
             first_ms = min(state.schedule.rows.next_time_ms, state.status_ends.next_ms)
             # An item that is only slightly overdue, as after an election, is no sign of a wrong clock.
