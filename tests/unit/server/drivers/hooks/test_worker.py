@@ -354,6 +354,20 @@ def test_only_an_administrator_resumes_a_restored_incoming_hook(office: Office) 
         assert office.send(hook, text=str(enabled))["Message"] == str(enabled)
 
 
+def test_hooks_outlast_a_rename_of_their_creator_which_calls_none(office: Office) -> None:
+    office.ask("POST", "/rooms/ops", office.yan, {"Message": "before the hook"}).raise_for_status()
+    incoming = office.hook()
+    office.outgoing()
+    office.ask("POST", "/users/yan/rename", office.root, {"Name": "noor"}).raise_for_status()
+    wait_for("the messages are amended", lambda: not office.state.renames.pending)
+    alert = office.send(incoming, text="<@yan> and @yan: disk full")
+    assert (alert["Message"], alert["Mentions"]) == ("@noor and @noor: disk full", ["noor"])
+    office.ask("POST", "/rooms/ops", office.yan, {"Message": "end", "User": "yan"}).raise_for_status()
+    office.arrives("end")
+    assert b"noor" in office.receiver.got[-1].body
+    assert [each.body for each in office.receiver.got if b"yan" in each.body or b"before" in each.body] == []
+
+
 def test_late_preview_calls_no_outgoing_hook_again(office: Office) -> None:
     office.say("ops", "before the hook")
     office.outgoing()

@@ -12,6 +12,7 @@ from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.accounts.profiles import SetProfile, set_profile
+from raftchat.chat.accounts.renames import rename
 from raftchat.chat.accounts.reset_links import create_link
 from raftchat.config import Config
 from raftchat.server.drivers.oidc.claims import Person
@@ -327,3 +328,16 @@ def test_roles_may_be_the_keys_of_an_object(new_office: NewOffice) -> None:
     office = new_office(oidc_groups_claim=claim, oidc_admin_group="admins")
     assert who(office.person("1", user_info={claim: {"admins": {"2019": "example.org"}}}), "Role") == "admin"
     assert who(office.person("2", user_info={claim: {"admins": False}}), "Role") == "member"
+
+
+def test_renamed_account_keeps_its_sign_on_and_nobody_else_gets_its_former_name(office: Office) -> None:
+    claims = {"preferred_username": "ann", "email": "ann@example.org", "email_verified": True}
+    before = office.person("1", **claims)
+    office.commit(rename(who(before, "ID"), "noor", ROOT))
+    assert [who(before), who(office.person("1", **claims))] == ["noor", "noor"]
+    assert who(office.person("2", **claims | {"email": "other@example.org"})) == "ann-2"
+
+
+def test_renamed_account_with_a_password_gets_no_second_one_under_its_former_name(office: Office) -> None:
+    office.commit(rename(who(with_password(office, "bob"), "ID"), "robert", ROOT))
+    assert code_of(office.sign_on(office.browser(), "1", preferred_username="bob")) == "sign_on_has_account"

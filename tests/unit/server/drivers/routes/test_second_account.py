@@ -71,7 +71,7 @@ def test_only_a_member_invite_lets_a_suspected_external_person_sign_up(company, 
     for code in (external, of_colleague, "0" * 32):
         assert refusal(company, "1234", body={"Invite": code}, preferred_username="eve") == "sign_on_external"
     assert who(company.office.person("1234", {"Invite": member}, preferred_username="eve")) == "eve-2"
-    assert "account eve-2" in company.alerts(company.ada)[-1]
+    assert "account @eve-2" in company.alerts(company.ada)[-1]
     assert refusal(company, "5678", body={"Invite": member}, preferred_username="eve") == "invite_used_up"
 
 
@@ -85,4 +85,4 @@ def test_administrators_are_told_of_a_sign_up_unless_an_allowed_group_is_require
     assert company.alerts(company.ada) == [told]
     invite = {"Invite": company.must("POST", "/invites", company.ada, {"Role": "member"})["URL"][-32:]}
     company.office.person("9012", invite, groups=["staff"], preferred_username="eve")
-    assert "account eve-2" in company.alerts(company.ada)[-1]
+    assert "account @eve-2" in company.alerts(company.ada)[-1]
