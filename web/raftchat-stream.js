@@ -361,9 +361,8 @@ export class Stream {
       this.#position = frame.Post.ID;
       this.#tell("message", frame.RoomName, frame.Post);
     } else if (frame.Edited || frame.Deleted) {
-      // A move's deletion shares its index with the frame before it.
-      if (this.#position !== null && frame.Index <= this.#position && !frame.Deleted?.Moved) return;
-      this.#position = Math.max(this.#position ?? 0, frame.Index);
+      if (this.#position !== null && frame.Index <= this.#position) return;
+      this.#position = frame.Index;
       if (frame.Edited) this.#tell("edited", frame.RoomName, frame.Edited);
       else this.#tell("deleted", frame.RoomName, frame.Deleted.ID, ...(frame.Deleted.Moved ? [true] : []));
     } else if (frame.Changed) {

@@ -411,10 +411,9 @@ class Stream:
 
     def _change(self, frame: dict[str, Any]) -> Event | None:
         index: int = frame["Index"]
-        # A move's deletion shares its index with the frame before it.
-        if self.position is not None and index <= self.position and "Moved" not in frame.get("Deleted", ()):
+        if self.position is not None and index <= self.position:
             return None
-        self.position = max(self.position or 0, index)
+        self.position = index
         if "Deleted" in frame:
             return Deleted(frame["RoomName"], frame["Deleted"]["ID"], index)
         return Edited(frame["RoomName"], Message.from_json(frame["Edited"]), index)

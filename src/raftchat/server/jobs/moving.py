@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from contextlib import suppress
+from functools import partial
 from itertools import islice
 from typing import Any
 
@@ -18,8 +19,8 @@ from raftchat.chat import principals
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.message import encode_post, fitting_record, members_of
+from raftchat.chat.moves.gaps import GAP
 from raftchat.chat.moves.moves import MoveChanged, Order, is_paused
-from raftchat.chat.rooms.my_rooms import set_marks
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.http.problems import Problem, failed_change
@@ -77,15 +78,12 @@ class Moving:
             return 0
         with reading():
             copies = self._copies(order)
-        # A deletion's frame has the index before its copy. Clients skip an index that they have seen, so an entry
-        # without any effect takes that place.
-        gap = services.pack(*set_marks(()))
-        records = [record for copy in copies for record in (gap, copy)]
-        outcomes = await asyncio.gather(*(outcome_of(services.link.propose, record) for record in records))
+        propose = partial(services.link.propose_after, services.pack(*GAP))
+        outcomes = await asyncio.gather(*(outcome_of(propose, copy) for copy in copies))
         for outcome in outcomes:
             if isinstance(outcome, Failure) and not outcome.is_refusal:
                 raise failed_change(outcome)
-        return sum(not isinstance(outcome, Failure) for outcome in outcomes[1::2])
+        return sum(not isinstance(outcome, Failure) for outcome in outcomes)
 
     def _copies(self, order: Order) -> list[bytes]:
         """Return the records of the order's next copies. They end before one that must name an earlier one's ID."""

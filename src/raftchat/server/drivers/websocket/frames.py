@@ -40,10 +40,7 @@ class DeletedMessage(Shape):
 
 
 class DeletedFrame(Frame):
-    meaning = (
-        "A message was deleted. `Index` is as in `Edited`. With `Moved`, it went to another room or thread. Then"
-        " `Index` may be that of the frame before, so do not drop it as a repeat."
-    )
+    meaning = "A message was deleted. `Index` is as in `Edited`. With `Moved`, it went to another room or thread."
     room_name: str
     deleted: DeletedMessage
     index: int

@@ -18,6 +18,7 @@ from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.message import encode_post
+from raftchat.chat.moves.moves import BeginMove
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.server.jobs.moving import Moving
 from raftchat.table.keyspace import Keyspace
@@ -277,6 +278,28 @@ def test_a_stream_shows_a_move_as_a_deletion_and_a_post_also_when_it_resumes(tea
     for token, expected in ((team.yan, both), (team.bob, [deletion])):
         with team.socket(token, f"?conversation=true&since={since}") as resumed:
             assert frames_of(resumed) == expected
+
+
+def test_no_position_of_a_stream_reaches_the_index_of_a_deletion_before_its_frame(team: Movers) -> None:
+    """Clients drop a frame whose index they have seen, be it in a post, a heartbeat or a page's header."""
+    raft, replica = team.worker.raft, team.worker.server._replica
+    root = team.write(team.zoe, "root")
+    raft.commit_at_once, gap, copies = False, raft.log.last_index + 2, Moving._copies
+
+    def on_quiet_link(job: Moving, order: Any) -> list[bytes]:
+        job._services.link._is_quiet = True  # It then sends the next proposal at once, and alone.
+        return copies(job, order)
+
+    with patch.object(Moving, "_copies", on_quiet_link):
+        team.commit(BeginMove(root, team.account("zoe"), "b", is_author=True).command(b"a"))
+        wait_for("the copy", lambda: raft.log.last_index > gap)
+    assert raft.proposals[-1] == 2  # No post can come between the entries of one batch.
+    team.worker.call(lambda: raft.commit(gap))
+    wait_for("the commit", lambda: replica.committed_index == gap)
+    assert team.worker.call(lambda: replica.applied_index) == gap - 1
+    team.worker.call(raft.commit)
+    team.wait_moved()
+    assert team.state.moves.redirect(b"a", root).copy == gap + 1
 
 
 def test_a_copy_opens_no_task_in_a_room_that_has_one_for_each_thread(team: Movers) -> None:

@@ -10,6 +10,7 @@ from libc.stdint cimport int64_t
 from raftchat.server.core.services.link.pending cimport PendingPosts
 
 from raftchat.chat import apply
+from raftchat.chat.moves.gaps import ends_with_gap
 from raftchat.chat.rooms._posts import apply_plain_posts
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.server.core.services.applying.applied import Slice
@@ -128,6 +129,8 @@ cdef class SliceLoop:
         cdef int64_t applied = first - 1
         while applied < last:
             self._apply_and_publish(applied + 1, last)
+            if self.state.applied_index == applied:
+                break                   # Only a gap is left.
             applied = self.state.applied_index
         if self._waiting:
             self._wake_reads()
@@ -137,13 +140,19 @@ cdef class SliceLoop:
             self._slice = min(_SLICE_MAX, self._slice * 2)
 
     cpdef _apply_and_publish(self, first, last):
-        """Apply and publish up to `last`, or up to the next command in `_SLICE_BREAKS`."""
+        """Apply and publish up to `last`, or up to the next command in `_SLICE_BREAKS`. A gap waits for its copy."""
         cdef Subscription subscription
         cdef bint is_plain = True
         cdef object state = self.state, edits = (), events = ()
         cdef double time_ms = state.applied_time_ms, now_s = self._clock_s()
         runs = self._reader.scan(first, last)
         if not apply_plain_posts(state, runs, last):
+            if ends_with_gap(self._reader, runs, last):
+                if self._replay_index == last:
+                    self._replay_index -= 1     # Without a leader, the copy may not be committed for long.
+                if first < last:
+                    self._apply_and_publish(first, last - 1)
+                return
             breaks = _SLICE_BREAKS if self._hub.watched else ()
             has_commands = apply.advance(state, self._reader, first, last, stop_before=breaks, runs=runs)
             last, events = state.applied_index, state.journal.take()

@@ -128,6 +128,13 @@ class RaftLink(PostLink, asyncio.Protocol):
 
     # What the routes ask for
 
+    def propose_after(self, before: bytes, record: bytes, resolve: Callable[[Outcome], None]) -> None:
+        """Propose both at once, in their own batch, so that no entry comes between them. `resolve` is the second's."""
+        if self.connected:
+            self._propose([before, record], [lambda outcome: None, resolve], [b"", b""], len(before) + len(record))
+        else:
+            resolve(Failure.NO_LEADER)
+
     def catch_up(self, resolve: Callable[[int], None]) -> None:
         """Like `read`, for a post. It needs no round while others post.
 
