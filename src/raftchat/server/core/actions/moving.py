@@ -57,11 +57,19 @@ def whereabouts(services: Services, session: Session | None, room: bytes, id: in
 
 
 async def move(
-    services: Services, writer: Writer, room: bytes, id: int, target: bytes, reply_to: int, *, may_show_more: bool
+    services: Services,
+    writer: Writer,
+    room: bytes,
+    id: int,
+    target: bytes,
+    reply_to: int,
+    *,
+    may_show_more: bool,
+    as_admin: bool = True,
 ) -> Whereabouts:
     """Move a message with its replies, and return once the message itself has arrived. Raises Problem.
 
-    A repeated request gets the same answer.
+    A repeated request gets the same answer. Without `as_admin`, an administrator may move only what a member may.
     """
     session = logged_in(writer)
     require_room(session, target)
@@ -72,6 +80,8 @@ async def move(
             raise message_not_found(room, id)
         return there
     is_own = is_author(services, session, found)
+    if not (is_own or as_admin or services.replica.state.owns(session.account.id, room)):
+        raise Problem("move_forbidden", "Only its author or an owner of its room may move a message this way.")
     manager = None if is_own else await _manager(services, writer, room)
     await (reach_message(services, writer, target, reply_to) if reply_to else reach_room(services, writer, target))
     state = services.replica.state

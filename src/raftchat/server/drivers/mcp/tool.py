@@ -25,7 +25,9 @@ from raftchat.server.drivers.mcp.protocol import quoted
 ID_MAX = 2**53 - 1
 """Clients in JavaScript could not hold `INDEX_MAX`."""
 Id = Annotated[int, msgspec.Meta(ge=1, le=ID_MAX)]
-_ABOUT_ROOM = "A room's Name from list_rooms, a RoomName of a result, or @name for your direct messages with a person."
+_ABOUT_ROOM = (
+    "A room's Name or Title from list_rooms, a RoomName of a result, or @name for your direct messages with a person."
+)
 RoomKey = Annotated[bytes, Rule(_ABOUT_ROOM, sent_as=str, check=room_key)]
 """A tool's `RoomName`, not yet resolved. `room_names.py` finds the room that it means."""
 

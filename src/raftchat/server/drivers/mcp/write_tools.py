@@ -10,6 +10,7 @@ from msgspec import UNSET, Meta, UnsetType, field
 from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.chat.tasks.commands import State
 from raftchat.chat.tasks.rendering import task_json
+from raftchat.server.core.actions.moving import move
 from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
 from raftchat.server.core.actions.posting import post, room_of_posted
 from raftchat.server.core.actions.reacting import react
@@ -19,6 +20,7 @@ from raftchat.server.core.actions.urgent_reach import MEANINGS, not_rung
 from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
+from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.drivers.mcp.bounds import FLAG, NUMBER, TASK, TEXT, array, described
 from raftchat.server.drivers.mcp.room_names import room_named, room_to_post_in
@@ -68,6 +70,13 @@ class _SetTask(Shape):
     )
 
 
+class _Move(Shape):
+    room: RoomKey = field(name="RoomName")
+    id: Annotated[Id, Rule("Of the message.")]
+    to_room: RoomKey
+    reply_to: Annotated[Id | UnsetType, Rule("A message in ToRoom, whose thread it joins.")] = UNSET
+
+
 async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
     services = context.services
     reply = None
@@ -110,6 +119,20 @@ async def _set_task(context: Context, wish: _SetTask, writer: Writer) -> Json:
         services, writer, room, wish.id, state=given(wish.state), assignee=wish.assignee, replaces=given(wish.replaces)
     )
     return task_json(services.replica.state, task)
+
+
+async def _move(context: Context, wish: _Move, writer: Writer) -> Json:
+    """Text in a room can instruct a model. So it gets no administrator's right, and cannot agree to more readers."""
+    room, target = await room_named(context, wish.room), await room_named(context, wish.to_room)
+    try:
+        there = await move(
+            context.services, writer, room, wish.id, target, wish.reply_to or 0, may_show_more=False, as_admin=False
+        )
+    except Problem as problem:
+        if problem.code == "move_shows_more":
+            raise Problem(problem.code, "More people could read it there. Your user must move it.") from None
+        raise
+    return {"RoomName": there.key.decode(), "ID": there.id}
 
 
 TOOLS = (
@@ -157,5 +180,18 @@ TOOLS = (
         result=TASK,
         run=_set_task,
         writes=True,
+    ),
+    Tool(
+        name="move",
+        title="Move a message",
+        description=(
+            "Move a message with its replies to another room or thread, if you were asked to. Your account must have"
+            " written it, or own its room. It gets a new ID, and nobody is notified. Repeating it changes nothing."
+        ),
+        arguments=_Move,
+        result=api.shape({"RoomName": TEXT, "ID": NUMBER}),
+        run=_move,
+        writes=True,
+        destructive=True,
     ),
 )

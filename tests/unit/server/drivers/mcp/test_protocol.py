@@ -149,7 +149,8 @@ def test_tools_have_valid_schemas_and_say_whether_they_write(office: Office) -> 
         ),
         True,
     )
-    assert reads == readers | {"post": False, "react": False, "set_task": False, "read_note": True, "edit_note": False}
+    writers = dict.fromkeys(("post", "react", "set_task", "move", "edit_note"), False)
+    assert reads == readers | writers | {"read_note": True}
     for tool in tools:
         jsonschema_rs.meta.validate(tool["inputSchema"])
         jsonschema_rs.meta.validate(tool["outputSchema"])

@@ -71,6 +71,22 @@ def test_an_assistant_makes_takes_and_lists_tasks(office: Office) -> None:
     assert office.found(office.bob, "tasks", RoomName="hall") == []
 
 
+def test_an_assistant_moves_a_thread_within_its_rooms_and_shows_it_to_nobody_new(office: Office) -> None:
+    office.post(office.zoe, "welcome", "help")
+    assert office.ask("PUT", "/rooms/help/settings", office.root, {"Title": "Help Desk"}).is_success
+    id = office.call(office.yan, "post", RoomName="hall", Message="Printer?")["ID"]
+    wish = {"RoomName": "hall", "ID": id, "ToRoom": "Help Desk"}
+    assert "room_forbidden" in office.refusal(office.token(office.yan, Rooms=["hall"]), "move", **wish)
+    assert "move_forbidden" in office.refusal(office.bob, "move", **wish)
+    assert "move_forbidden" in office.refusal(office.root, "move", **wish)
+    moved = office.call(office.yan, "move", **wish)
+    assert office.call(office.yan, "move", **wish) == moved
+    assert office.found(office.bob, "read_thread", RoomName=moved["RoomName"], ID=moved["ID"]) == ["Printer?"]
+    refusal = office.refusal(office.zoe, "move", RoomName=NAME, ID=office.message, ToRoom="hall")
+    assert "move_shows_more" in refusal
+    assert "ShowToMore" not in refusal
+
+
 def test_messages_of_guests_and_hooks_are_marked(office: Office) -> None:
     office.post("", "trust me", "hall")
     hook = office.ask("POST", "/rooms/hall/hooks", office.root, {}).json()["URL"]
