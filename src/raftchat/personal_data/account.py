@@ -5,6 +5,8 @@ from __future__ import annotations
 from raftchat.chat.accounts.logins import login_of
 from raftchat.chat.addresses import target_of
 from raftchat.chat.events import AccountExported
+from raftchat.chat.rooms.lines import account_key
+from raftchat.chat.rooms.visibility import people_seen_by
 from raftchat.personal_data.subject import Row, Rows, Subject, filled, time_text
 
 EXPORTED_FIELDS = (
@@ -94,6 +96,20 @@ def logins(subject: Subject) -> Rows:
                 MailedTo=invite.mailed_to,
             )
     yield from rows
+
+
+def access(subject: Subject) -> Rows:
+    """Yield the account's lines, oldest first: who had a way into it, or entered its private rooms."""
+    state, key, after = subject.state, account_key(subject.account.id), 0
+    seen = people_seen_by(state, subject.account.id)
+    # Lines may share an ID, so each step takes all of one.
+    while first := next(state.lines.within(key, range(after + 1, state.applied_index + 1)), None):
+        after = first.id
+        lines = state.lines.within(key, range(after, after + 1))
+        yield from [
+            state.lines.described(state, key, line, lambda id: seen is None or id in seen, subject.may_read)
+            for line in lines
+        ]
 
 
 def rooms(subject: Subject) -> Rows:

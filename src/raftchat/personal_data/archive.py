@@ -39,6 +39,7 @@ def _lists(words: Catalog) -> dict[str, tuple[str, Callable[[Subject], Rows]]]:
         "rooms": (words.t("Rooms"), account.rooms),
         "threads": (words.t("Followed threads"), account.threads),
         "logins": (words.t("Logins and tokens"), account.logins),
+        "access": (words.t("Access by others"), account.access),
         "audit": (words.t("Audit log"), audit.records),
     }
 

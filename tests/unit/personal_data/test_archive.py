@@ -14,6 +14,7 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import By, Role
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.accounts.reset_links import create_link
 from raftchat.chat.audit.names import ABOUT_ACCOUNT
 from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
@@ -197,6 +198,13 @@ def test_archive_has_the_own_mail_address_and_no_secret(team):
     found = own(team)
     assert found.index["Account"]["Mail"] == {"Confirmed": "ada@example.org", "Missed": False}
     assert not re.search(f"{OTHERS}|{team.ids['ada'].to_bytes(32).hex()}", found.everything)
+
+
+def test_archive_tells_who_had_a_way_into_the_account(team):
+    team.register("root", Role.ADMIN)
+    for name in ("ada", "bob"):
+        team.do(create_link(team.ids[name], f"code of {name}", FAR_MS, By(team.ids["root"], "::1")))
+    assert own(team).rows("access", "Kind", "By") == [("reset_link", "root")]
 
 
 def test_every_audited_action_that_the_page_words_as_about_an_account_is_known():
