@@ -39,7 +39,8 @@ def test_administrator_edits_people_and_changes_several_rows_at_once(new_context
     expect(page.locator("#users th > bdi")).to_have_text(["bob"])
     with page.expect_download() as download:
         page.click("#users-download")
-    assert "bob,'=Bob Berg,,berg@example.org" in Path(download.value.path()).read_text()
+    _, row = Path(download.value.path()).read_text().splitlines()
+    assert row.startswith("bob,'=Bob Berg,,berg@example.org")
 
     page.fill("#users-search input", "")
     page.get_by_role("button", name="Joined").click()

@@ -134,6 +134,7 @@ export class UsersPage {
       label: t("Users"),
       searchLabel: t("Find by name or e-mail address"),
       path: "users",
+      firstCellOf: (user) => user.User,
       load: (signal) => allUsers(app.chat, signal),
       keyOf: (user) => user.ID,
       nameOf: (user) => user.User,

@@ -1,5 +1,6 @@
 // Searches the audit log for the words that its page shows. A node cannot, since the page words and translates the records.
 
+import { withRows } from "../text/csv-rows.js";
 import { keysOf } from "../text/finding.js";
 import { originText, sentenceOf } from "./audit-sentences.js";
 import { nameText, valueText } from "./audit-values.js";
@@ -7,7 +8,6 @@ import { nameText, valueText } from "./audit-values.js";
 /** @typedef {import("../protocol.js").Act} Act */
 
 const SEARCHED_PER_REQUEST = 1000;
-const CSV_ROW = /(?:"[^"]*"|[^"\n])*\n/g;
 
 /** What the page shows of a record, and what the CSV has. @param {Act} act */
 function textOf(act) {
@@ -48,7 +48,5 @@ export async function searchedFile(chat, text, filters) {
   if (!text) return file;
   const found = new Set();
   for await (const acts of search(chat, text, filters)) for (const { ID } of acts) found.add(ID);
-  const rows = (await file.text()).match(CSV_ROW) ?? [];
-  // `text()` drops the byte order mark, which Excel needs.
-  return new Blob(["\ufeff", ...rows.filter((row, at) => !at || found.has(parseInt(row)))], { type: file.type });
+  return withRows(file, (rows) => rows.filter((row) => found.has(parseInt(row))));
 }

@@ -47,6 +47,7 @@ export class RoomsPage {
       label: t("Rooms"),
       searchLabel: t("Find a room"),
       path: "team/rooms",
+      firstCellOf: (room) => room.Name,
       load: () => chat.teamRooms(),
       keyOf: (room) => room.Name,
       nameOf: titleOf,

@@ -2,6 +2,7 @@
 // Only the first rows are drawn, so thousands open at once.
 
 import { isRefusal } from "../state/rights.js";
+import { rowsNamed, withRows } from "../text/csv-rows.js";
 import { keysOf, rank } from "../text/finding.js";
 import { locale, t, tn } from "../text/i18n.js";
 import { byName, cleanName } from "../text/names.js";
@@ -34,6 +35,7 @@ const DAY_MS = 86_400_000;
  * @property {string} label
  * @property {string} searchLabel
  * @property {string} path The route that gives the table as a file with `format=csv`.
+ * @property {(row: Row) => string} firstCellOf In that file.
  * @property {(signal: AbortSignal) => Promise<Row[]>} load
  * @property {(row: Row) => string | number} keyOf
  * @property {(row: Row) => string} nameOf
@@ -188,8 +190,10 @@ export class Table {
   }
 
   async #download() {
-    const response = await this.#chat.request(this.#options.path, { format: "csv" });
-    saveFile(/** @type {Blob} */ (await response.json()), `${this.#options.path.split("/").at(-1)}.csv`);
+    const { path, firstCellOf } = this.#options;
+    const names = this.#found.map(firstCellOf);
+    const whole = /** @type {Blob} */ (await (await this.#chat.request(path, { format: "csv" })).json());
+    saveFile(await withRows(whole, (rows) => rowsNamed(rows, names)), `${path.split("/").at(-1)}.csv`);
   }
 
   /** @param {Row} row */
@@ -218,7 +222,7 @@ export class Table {
       ? html`${actions(selected).map((action) => action && html`<button type="button" aria-disabled=${busy} @click=${() => busy || action.run()}>${action.label}</button>`)}
         ${iconButton({ id: `${id}-unselect`, sign: "close", label: t("Clear the selection"), run: () => this.clearSelection() })}`
       : html`<button class="sort" type="button" aria-haspopup="menu" @click=${showSorts}>${t("Sort")}</button>
-        <button id="${id}-download" type="button" title=${t("Download the whole table for a spreadsheet")} aria-disabled=${busy}
+        <button id="${id}-download" type="button" aria-disabled=${busy}
           @click=${() => this.form.run(() => this.#download())}>${icon("download")}${t("Download CSV")}</button>`;
     return html`<div class="table-bar ${selected.length > 0 && "selected"}" id="${id}-bar">
       <label class="tick"><input id="${id}-all" type="checkbox" aria-label=${t("Select all that match")} ?disabled=${!found.length} .checked=${isAll}
