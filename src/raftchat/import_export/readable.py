@@ -62,19 +62,21 @@ def export_pages(
 
 async def _write(transcript: Transcript, files: ExportedFiles, destination: str) -> Outcome:
     state, now_ms = transcript.history.state, int(time.time() * 1000)
-    await transcript.choose()
-    if files.has_bucket:
-        digests_of = state.files.references.digests_of
-        files.expect({digest for room in transcript.rooms for id in room.ids for digest in digests_of(room.key, id)})
     # Progress is reported in bytes, so each message counts with the average message size.
     size_bytes = sum(room.bytes for room in state.rooms.values()) // max(1, sum(r.count for r in state.rooms.values()))
-    total, done = sum(len(room.ids) for room in transcript.rooms), 0
+    # A message is read once to choose it, and once to write it. Until the choice is made, all are expected.
+    total, done = 2 * sum(room.count for key in transcript.choice.keys if (room := state.room(key))), 0
 
     def count(messages: int) -> None:
         nonlocal done
         done += messages
         files.report(done * size_bytes, total * size_bytes)
 
+    await transcript.choose(count)
+    if files.has_bucket:
+        digests_of = state.files.references.digests_of
+        files.expect({digest for room in transcript.rooms for id in room.ids for digest in digests_of(room.key, id)})
+    total = done + sum(len(room.ids) for room in transcript.rooms)
     with new_zip(destination, now_ms) if destination.lower().endswith(".zip") else new_folder(destination) as target:
         return await transcript.write(target, now_ms, on_progress=count)
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from array import array
 from bisect import bisect_left
-from collections.abc import Collection, Generator, Iterator, Sequence
+from collections.abc import Callable, Collection, Generator, Iterator, Sequence
 from contextlib import closing
 from datetime import datetime
 from itertools import batched, chain, islice
@@ -101,7 +101,9 @@ class History:
 
 
 class Selection:
-    def __init__(self, history: History, choice: Choice) -> None:
+    def __init__(self, history: History, choice: Choice, on_progress: Callable[[int], None]) -> None:
+        """`on_progress` gets the number of messages that were read since its last call."""
+        self._on_progress = on_progress
         self._history, self._state, self._reader, self._choice = history, history.state, history.reader, choice
         self._last_index, self._times, self._count = history.state.applied_index, choice.period.times, 0
 
@@ -190,6 +192,7 @@ class Selection:
                     place = time_ms << _ID_BITS | post["ID"]
                     (replies.setdefault(post["Thread"], []) if "Thread" in post else firsts).append(place)
                     self._count += 1
+            self._on_progress(len(batch))
             if 0 < self._choice.messages_max < self._count:
                 raise TooManyMessages
             yield

@@ -45,9 +45,9 @@ class Transcript:
         self.pages = Pages(history.state, audience, self.names, choice)
         self.rooms: list[Chosen] = []
 
-    async def choose(self) -> None:
-        """Find the messages. Raises TooManyMessages."""
-        steps = Selection(self.history, self.choice).rooms()
+    async def choose(self, on_progress: Callable[[int], None] = lambda messages: None) -> None:
+        """Find the messages. `on_progress` is as for `write`. Raises TooManyMessages."""
+        steps = Selection(self.history, self.choice, on_progress).rooms()
         try:
             while True:
                 next(steps)

@@ -1,6 +1,7 @@
 """`raft-chat export` writes chosen conversations as web pages, and nothing else."""
 
 import zipfile
+from datetime import UTC
 from urllib.parse import unquote
 
 import pytest
@@ -17,8 +18,11 @@ from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.config import Config
 from raftchat.datadir.file_store import FileStore
+from raftchat.import_export.readable import Wanted, export_pages
 from raftchat.transcript import writer
 from raftchat.transcript.files import harmless_name
+from raftchat.transcript.selection import BATCH
+from raftchat.transcript.writer import Transcript
 from tests.support.server.lived_in import ADMIN
 from tests.support.storage.talk import Talk, texts_in
 
@@ -214,3 +218,21 @@ def test_export_with_a_wrong_option_names_the_mistake_and_writes_nothing(talk):
     assert [path.name for path in talk.folder.iterdir()] == ["old"]
     assert "No messages match." in talk.export("--to", "2001")
     assert "exists" in talk.export("--html", code=3)
+
+
+def test_progress_rises_already_while_the_messages_are_chosen(talk, monkeypatch):
+    for number in range(3 * BATCH):
+        talk.say("ada", f"number {number}")
+    talk.close()
+    told, write = [], Transcript.write
+
+    def note_and_write(*arguments, **options):
+        told.append("writing")
+        return write(*arguments, **options)
+
+    monkeypatch.setattr(Transcript, "write", note_and_write)
+    folders = str(talk.folder / "old"), str(talk.folder / "out")
+    export_pages(*folders, Wanted(UTC), lambda done, total: told.append(done / total))
+    assert told.index("writing") >= 3
+    told.remove("writing")
+    assert (told, told[-1]) == (sorted(told), 1)
