@@ -64,6 +64,9 @@ def test_the_old_name_of_an_account_is_nowhere_in_the_page(new_context: NewConte
     expect(person.locator("#to-account")).to_have_text(NEW)
     enter(person, "still me")
     expect(colleague.locator("#main")).to_contain_text("still me")
+    settings.evaluate("() => { location.hash = '#//audit'; }")
+    expect(settings.locator("#main li", has_text=OLD)).to_contain_text([f"ada renamed the account {OLD}"])
+    expect(settings.locator("#main li", has_text=OLD)).to_have_count(1)
     for address, sign in (("/inbox", "hello"), ("/people", NEW), ("/tasks", "Tasks"), (quote(direct), "hello")):
         colleague.evaluate("(address) => { location.hash = `#/${address}`; }", address)
         expect(colleague.locator("#main")).to_contain_text(sign)
