@@ -172,7 +172,8 @@ class Waiting:
 
     def __init__(self, logger: logging.Logger, what: str, also: tuple[type[Exception], ...] = ()) -> None:
         """`what` begins the warning. A Problem makes the task wait, and so does an error of the types `also`."""
-        self._logger, self._what, self._errors = logger, what, (Problem, *also)
+        self._logger, self._what = logger, what
+        self._errors: tuple[type[Exception], ...] = (Problem, *also)
         self._cause: str | None = None
 
     @contextmanager
