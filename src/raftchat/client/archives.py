@@ -15,7 +15,7 @@ from raftchat.client.errors import Refused, Unreachable
 from raftchat.client.paths import room_path
 
 _SILENCE_MAX_S = 300.0
-"""A node sends nothing while it searches a long history."""
+"""The read timeout of a download. It is long, because a node sends nothing while it searches a long history."""
 
 
 class ArchiveCalls(AddressCalls):

@@ -15,7 +15,7 @@ from raftchat.import_export.roster import Roster
 from raftchat.import_export.staging import Staging
 
 _BEFORE_ALL = 1
-"""The first entry is never a post."""
+"""A line's ID that places it before all messages. The first entry is never a post."""
 
 
 def exported_lines(

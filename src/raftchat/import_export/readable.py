@@ -36,7 +36,7 @@ class Wanted(NamedTuple):
     people: Sequence[str] = ()
     period: Period = ALWAYS
     seen_by: str | None = None
-    """As for `exporting.export`."""
+    """Limits the export to what this account may read, as in `exporting.export`."""
     words: Catalog = ENGLISH
 
 

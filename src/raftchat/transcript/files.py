@@ -17,7 +17,7 @@ _HEAD_BYTES = 4096
 
 class Copy(NamedTuple):
     url: str
-    """From the top folder."""
+    """Relative to the transcript's top folder."""
     is_picture: bool
 
 

@@ -24,7 +24,7 @@ class BadPeriod(ValueError):
 class Period(NamedTuple):
     from_ms: int | None = None
     until_ms: int | None = None
-    """The first time after it."""
+    """The period's exclusive end."""
 
     @property
     def times(self) -> range:

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 _Fields = dict[str, Any]
 _IN_WORD = r"A-Za-z0-9_@\u00c0-\u052f\-"
-"""Not all letters: Chinese and Japanese put no space beside a name."""
+"""The characters that continue a word. It omits Chinese and Japanese, which put no space beside a name."""
 _TOKEN = "zqxrenamed"
 """Stands for a name while a text is parsed, followed by two digits."""
 

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 KIND_RENAME = 177
 FORMER_NAMES_MAX = 20
-"""Per account."""
+"""The most former names that one account keeps."""
 
 _Guards = Annotated[tuple[str, ...], msgspec.Meta(min_length=1)]
 
@@ -68,9 +68,9 @@ class PendingRename(msgspec.Struct, array_like=True):
 
     account: Positive
     id: Positive
-    """Index of the last one's entry."""
+    """The log index of the account's last rename."""
     amended: Natural = 0
-    """How many messages so far."""
+    """How many messages have been amended so far."""
 
 
 class Renames(Part):

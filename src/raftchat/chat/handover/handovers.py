@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 KIND_HANDOVER = 161
 ITEMS_MAX = 100
-"""Of each kind, in one entry."""
+"""The most hooks, reminders or tasks that one entry hands over, of each kind."""
 ADMINISTRATORS = 0
 """In place of an heir: they are to be told what a disabled account still holds."""
 

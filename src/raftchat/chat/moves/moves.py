@@ -78,7 +78,7 @@ class Order(NamedTuple):
     done: int = 0
     """Messages moved so far."""
     last_id: int = 0
-    """The last of them."""
+    """The ID of the last message that was moved."""
     first_copy: int = 0
 
 

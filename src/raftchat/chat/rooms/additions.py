@@ -19,13 +19,13 @@ if TYPE_CHECKING:
 
 KIND_ADD_PEOPLE = 180
 PEOPLE_MAX = 500
-"""In one entry. Every worker applies it without a pause."""
+"""The most people that one entry adds, because every worker applies it without a pause."""
 
 
 class AddPeople(Requested):
     kind, in_room = KIND_ADD_PEOPLE, True
     by: int
-    """As `By.account`."""
+    """The account that adds them, encoded like `By.account`."""
     accounts: Annotated[list[Positive], msgspec.Meta(min_length=1, max_length=PEOPLE_MAX)]
     address: str = msgspec.field(name="From", default="")
     """The requester's, for the audit log."""

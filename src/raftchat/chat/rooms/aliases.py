@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
 KIND_ALIAS = 173
 ALIASES_MAX = 50
-"""Of one room, with its present title."""
+"""The most aliases of one room, including its present title."""
 _SEPARATORS = re.compile("[ /-]+")
 
 Title = Annotated[str, msgspec.Meta(min_length=1, max_length=TITLE_MAX_CHARACTERS)]

@@ -463,9 +463,9 @@ class HeldInRoom:
     """No other enabled person of the team owns the room."""
     hooks: int = 0
     reminders: int = 0
-    """Those for the room."""
+    """How many reminders it has set for the room."""
     tasks: int = 0
-    """Open ones, among the account's newest 10,000."""
+    """How many open tasks, of the account's newest 10,000."""
     to: str | None = None
     """Who gets all this. Left out without a successor, or if nobody can."""
 
@@ -841,9 +841,9 @@ class Merged:
     people_left: int = 0
     """External people whom only an administrator can add to a public room."""
     hooks: int = 0
-    """How many move. Their URLs stay."""
+    """How many hooks move. Their URLs stay."""
     hooks_left: int = 0
-    """Those whose creator cannot read the remaining room."""
+    """Hooks that stay: their creator cannot read the other room."""
     tokens_left: int = 0
     """Tokens that are limited to the archived room, and do not cover the other."""
     scheduled_left: int = 0
@@ -1099,7 +1099,7 @@ class MonthOfUse:
     active_people: int = 0
     """Those who read, joined or left a room. Bots do not count."""
     messages: int = 0
-    """Also those of programs, and those that were removed since."""
+    """How many were posted, also by programs or since removed."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> MonthOfUse:

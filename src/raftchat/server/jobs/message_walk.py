@@ -17,7 +17,7 @@ from raftchat.server.core.services.time_slices import TimeSlices
 
 _BATCH = 200
 _BATCH_PAUSE_S = 0.05
-"""Each change is a frame for every reader of its room, and sockets that fall behind are cut off."""
+"""A pause lets sockets keep up: each change is a frame for every reader, and one that falls behind is cut off."""
 
 
 async def batches_of(services: Services, wanted: Query, before: int) -> AsyncIterator[list[Found]]:

@@ -47,8 +47,8 @@ class HeldInRoom(Shape):
     private: bool
     owner: Annotated[bool, Rule("No other enabled person of the team owns the room.")]
     hooks: int
-    reminders: Annotated[int, Rule("Those for the room.")]
-    tasks: Annotated[int, Rule(f"Open ones, among the account's newest {TASKS_LISTED_MAX:,}.")]
+    reminders: Annotated[int, Rule("How many reminders it has set for the room.")]
+    tasks: Annotated[int, Rule(f"How many open tasks, of the account's newest {TASKS_LISTED_MAX:,}.")]
     to: Annotated[str | UnsetType, Rule("Who gets all this. Left out without a successor, or if nobody can.")] = UNSET
 
 

@@ -56,8 +56,8 @@ class Merged(Shape):
         ),
     ]
     people_left: Annotated[int, Rule("External people whom only an administrator can add to a public room.")]
-    hooks: Annotated[int, Rule("How many move. Their URLs stay.")]
-    hooks_left: Annotated[int, Rule("Those whose creator cannot read the remaining room.")]
+    hooks: Annotated[int, Rule("How many hooks move. Their URLs stay.")]
+    hooks_left: Annotated[int, Rule("Hooks that stay: their creator cannot read the other room.")]
     tokens_left: Annotated[int, Rule("Tokens that are limited to the archived room, and do not cover the other.")]
     scheduled_left: Annotated[
         int, Rule("Scheduled messages and room reminders. They fail, and their writers are told.")
