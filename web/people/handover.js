@@ -129,7 +129,7 @@ class Handover {
     const isSplit = this.#previewed && Rooms.some(({ To }) => To !== this.#previewed);
     return html`
       ${this.#form.labelled({ ...SUCCESSOR, hint }, (/** @type {any} */ field) => this.#field.view({ ...field, optional: this.#disables }))}
-      <ul class="entries" id="holdings" tabindex="0" aria-label=${t("What they look after")}>
+      <ul class="entries scrolls" id="holdings" tabindex="0" aria-label=${t("What they look after")}>
         ${keyed(Rooms, (/** @type {Held} */ { RoomName }) => RoomName, room)}
         ${keyed(Groups, String, (/** @type {string} */ name) => this.#row("at", name, t("Sole owner"), this.#previewed))}
       </ul>

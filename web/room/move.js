@@ -8,6 +8,7 @@ import { authorName } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
 import { sentences, t, tn } from "../text/i18n.js";
+import { roomCalled } from "../text/room-addresses.js";
 import { searchField } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
@@ -20,7 +21,7 @@ const LOOK_MS = 300;
 
 /** @typedef {import("../app.js").App} App */
 /** @typedef {import("../protocol.js").Message} Message */
-/** @typedef {{ key: string, view: unknown, toRoom: string, replyTo?: number }} Target */
+/** @typedef {{ key: string, view: unknown, toRoom: string, replyTo?: number, isLinked?: boolean }} Target */
 /**
  * `newReaders`: how many more could read it at the chosen target, once the server has said that there are some.
  * @typedef {{ app: App, room: string, message: Message, query: string, chosen?: Target, newReaders?: number, left?: number }} Asked
@@ -47,7 +48,9 @@ function threads() {
   const target = (/** @type {string} */ toRoom, /** @type {number} */ replyTo, /** @type {unknown} */ label) =>
     ({ key: `${replyTo}`, view: html`${icon("thread")}<span class="name">${label}</span>`, toRoom, replyTo });
   const linked = query.includes("#/") && ownPlace(query.trim());
-  if (linked && linked.id) return [target(linked.room, linked.id, t("The linked message in {room}", { room: titleOf(app.store, linked.room) }))];
+  if (linked && linked.id) {
+    return [{ ...target(linked.room, linked.id, t("The linked message in {room}", { room: titleOf(app.store, linked.room) })), isLinked: true }];
+  }
   /** @type {Message[]} */
   const shown = app.store.timeline.window.messages;
   const fits = (/** @type {Message} */ each) => `${authorName(each)} ${each.Message}`.toLowerCase().includes(query.trim().toLowerCase());
@@ -58,16 +61,25 @@ function threads() {
     .map((each) => target(room, each.ID, html`<b dir="auto">${authorName(each)}</b> <bdi>${excerpt(each, 80)}</bdi>`));
 }
 
-async function submit() {
+/** The target that the query names exactly. */
+function named() {
+  const [known, text] = [asked.app.store.rooms, asked.query.trim().replace(/^#/, "")];
+  const room = roomCalled(known, text) ?? roomCalled(known, text.toLowerCase());
+  return threads().find(({ isLinked }) => isLinked) ?? rooms().find(({ toRoom }) => toRoom === room);
+}
+
+/** @param {boolean} showToMore */
+async function move(showToMore) {
   const mine = asked;
-  const { app, room, message, chosen, newReaders } = mine;
+  const { app, room, message, chosen } = mine;
   if (!chosen) return form.setStatus(t("Choose a room or a thread."), true);
-  const { toRoom, replyTo } = chosen;
   /** @type {import("../protocol.js").MovedMessage | undefined} */
   let there;
   const isSent = await form.run(async () => {
+    // A pasted link may be older than a move of its own message.
+    const now = chosen.isLinked && chosen.replyTo ? await app.chat.moved(chosen.toRoom, chosen.replyTo).catch(() => null) : null;
     try {
-      there = await app.chat.move(room, message.ID, { toRoom, replyTo, showToMore: newReaders !== undefined });
+      there = await app.chat.move(room, message.ID, { toRoom: now?.RoomName ?? chosen.toRoom, replyTo: now?.ID ?? chosen.replyTo, showToMore });
     } catch (problem) {
       const { code, values } = /** @type {any} */ (problem);
       if (code !== "move_shows_more") throw problem;
@@ -115,18 +127,22 @@ function choice() {
   // A whole thread mostly goes to another room, and a single message into a thread.
   const groups = [group(t("To a room"), toRooms), group(t("Into a thread"), toThreads)];
   const search = (/** @type {string} */ text) => {
-    Object.assign(asked, { query: text, chosen: undefined, newReaders: undefined });
+    asked.query = text;
+    Object.assign(asked, { chosen: named(), newReaders: undefined });
     form.setStatus("");
   };
-  return form.view(submit, html`
-    ${searchField("find-move-target", t("Find a room or message, or paste a link"), query, search, t("Search"))}
-    <div id="move-targets">
+  const label = t("Find a room or message, or paste a link");
+  // It is no submit button, so that a second Enter does not answer the warning.
+  const anyway = html`<button class="yes danger" type="button" aria-disabled=${form.busy} @click=${() => move(true)}>${t("Move anyway")}</button>`;
+  return form.view(() => move(false), html`
+    <div class="form-field">${searchField("find-move-target", label, query, search, t("Search"))}<small aria-hidden="true">${label}</small></div>
+    <div class="scrolls" id="move-targets">
       ${asked.message.Replies ? groups : groups.reverse()}
       ${!toRooms.length && !toThreads.length && html`<p class="help">${t("Nothing found.")}</p>`}
     </div>
     ${newReaders !== undefined && html`<p class="status-line bad" id="move-warning" role="alert">${newReadersText(newReaders)}</p>`}
     ${form.status()}
-    <div class="buttons trailing">${form.submitButton(newReaders === undefined ? /* Translators: a verb */ t("Move") : t("Move anyway"))}</div>`);
+    <div class="buttons trailing">${newReaders === undefined ? form.submitButton(/* Translators: a verb */ t("Move")) : anyway}</div>`);
 }
 
 /** @param {number} left */

@@ -208,7 +208,9 @@ export class History {
     const { messages, hasNewer } = this.#timeline.window;
     const { room, thread } = this.#timeline;
     const seenInRoom = thread ? this.#unread.mark(room) : 0;
-    const isNew = (message) => message.ID > seen && !(isInRoom(message) && message.ID <= seenInRoom);
+    // A moved message has a new ID. Only the room's count says whether it had been read.
+    const wasRead = ({ Moved }) => Moved && !thread && !this.#store.rooms.get(room)?.unread;
+    const isNew = (message) => message.ID > seen && !wasRead(message) && !(isInRoom(message) && message.ID <= seenInRoom);
     const first = messages.findIndex((message) => isNew(message) && (message.User !== this.#store.name || isNoteToSelf(this.#store, room, message)));
     if (first < 0 && !hasNewer) return null;
     this.#timeline.divider = Math.max(seen, messages[first - 1]?.ID ?? 0);
