@@ -3,7 +3,7 @@
 import { people } from "../state/people.js";
 import { read, write } from "../state/storage.js";
 import { t, tn } from "../text/i18n.js";
-import { briefText, fullText } from "../ui/element.js";
+import { briefText, fullText, momentText } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, memo, render } from "../ui/render.js";
 import { RoomLines } from "./room-lines.js";
@@ -14,10 +14,11 @@ const NEWS_MAX = 3;
 
 /** @typedef {import("../protocol.js").Line} Line */
 
-/** @param {Line} line @param {unknown} text */
-export function lineView(line, text) {
+/** @param {Line} line @param {unknown} text @param {Date} [day] The day below whose heading it stands. */
+export function lineView(line, text, day) {
   const at = new Date(line.At);
-  return html`${icon(iconOf(line))}<span>${text}${" "}<time datetime=${line.At} title=${fullText(at)}>${briefText(at)}</time></span>`;
+  const when = day && day.toDateString() !== at.toDateString() ? momentText(at) : briefText(at);
+  return html`${icon(iconOf(line))}<span>${text}${" "}<time datetime=${line.At} title=${fullText(at)}>${when}</time></span>`;
 }
 
 /** @param {import("../app.js").App} app @param {HTMLElement} place */
@@ -30,26 +31,26 @@ export function mountViews(app, place) {
   }
   store.changed("rows");
 
-  /** @param {string} room @param {Line} line */
-  function one(room, line) {
-    const [kind, content] = [isAlarming(line) ? /* untranslated */ "room-line alarming" : "room-line", lineView(line, roomText(store, room, line))];
+  /** @param {string} room @param {Line} line @param {Date} day */
+  function one(room, line, day) {
+    const [kind, content] = [isAlarming(line) ? /* untranslated */ "room-line alarming" : "room-line", lineView(line, roomText(store, room, line), day)];
     if ((line.Users?.length ?? 0) <= NAMES_MAX) return html`<p class=${kind}>${content}</p>`;
     return html`<details><summary class=${kind}>${content}</summary><p class="room-line-names">${namesText(line.Users ?? [], Infinity)}</p></details>`;
   }
 
-  /** @param {string} room @param {Line[]} group */
-  const groupView = (room, group) => (group.length === 1 ? one(room, group[0]) : html`
+  /** @param {string} room @param {Line[]} group @param {Date} day */
+  const groupView = (room, group, day) => (group.length === 1 ? one(room, group[0], day) : html`
     <details>
       <summary class="room-line">${icon("users")}<span>${tn("{count} change of members", "{count} changes of members", group.length)}</span></summary>
-      ${group.map((line) => one(room, line))}
+      ${group.map((line) => one(room, line, day))}
     </details>`);
 
   /** @param {string} room @param {import("../slot-items.js").DrawnMessages} part */
   function rows(room, part) {
     const lines = known.of(room, part.hasOlder ? (part.messages[0]?.ID ?? Infinity) : 0);
     return runsOf(lines, part).map(({ after, date, groups }) => {
-      const inputs = [lines, after, groups.length, people.revision, store.rooms.size];
-      const view = memo(inputs, () => html`<li class="room-lines">${groups.map((group) => groupView(room, group))}</li>`);
+      const inputs = [lines, after, date.getTime(), groups.length, people.revision, store.rooms.size];
+      const view = memo(inputs, () => html`<li class="room-lines">${groups.map((group) => groupView(room, group, date))}</li>`);
       return { key: `lines:${after}`, after, date, view };
     });
   }

@@ -109,7 +109,7 @@ export class Threads {
   summary({ ID }) {
     const { room, name, account } = this.#store;
     const [known, live] = [this.#known.get(ID), this.#liveOf(ID)];
-    const lastAt = live.at(-1)?.PostedAt ?? known?.thread.LastReplyAt;
+    const lastAt = (live.at(-1)?.Moved ?? live.at(-1))?.PostedAt ?? known?.thread.LastReplyAt;
     if (!lastAt) return null;
     const people = new Set([...live.map(({ User }) => User).reverse(), ...(known?.thread.People ?? [])]);
     const unseen = account ? live.filter((reply) => reply.User !== name && (!reply.Moved || this.follows(ID)) && !this.isRead(room, reply)) : [];

@@ -70,6 +70,8 @@ def _my_thread(services: Services, account: Account, key: bytes, root: int) -> M
         if (fields := fields_of(reply))
     )
     last_at = rfc3339(replica.reader.entries(ids[-1], ids[-1])[0].time_ms).decode() if ids else None
+    if ids and (moved := (fields_of(ids[-1]) or {}).get("Moved")):
+        last_at = moved["PostedAt"]
     return MyThread(key.decode(), root, place.following, read_id, unread, len(ids), last_at, [*people][:_PEOPLE_MAX])
 
 

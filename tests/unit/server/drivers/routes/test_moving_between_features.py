@@ -134,3 +134,12 @@ def test_a_click_on_a_moved_layout_reaches_its_bot_which_can_edit_the_copy(team:
     assert (click["RoomName"], click["ID"]) == ("b", copy)
     assert team.ask("PATCH", f"/rooms/b/messages/{copy}", bot, {"Message": "Deployed."}).is_success
     assert (team.get(copy)["Message"], team.get(copy)["Moved"]["ID"]) == ("Deployed.", original)
+
+
+def test_a_moved_thread_keeps_the_time_of_its_last_reply(team: Movers) -> None:
+    root = team.write(team.zoe, "root")
+    written = team.get(team.reply(team.yan, root, "answer"), "a")["PostedAt"]
+    team.worker.raft.time_ms += 3_600_000
+    copy = team.moved(team.zoe, root, Room="b")
+    (thread,) = team.ask("GET", f"/me/threads/b?ids={copy}", team.zoe).json()
+    assert thread["LastReplyAt"] == written
