@@ -16,6 +16,7 @@ export class PersonField {
   #names = [];
   #active = -1;
   #turn = 0;
+  #rejecting = null;
   #suggest;
   #draw;
 
@@ -44,10 +45,16 @@ export class PersonField {
     const user = text && (personNamed(text) ?? (people.find(text).length ? "" : text));
     if (user) this.collapse();
     else {
+      this.#rejecting = form;
       form.reject({ user: text ? t("Choose a person.") : t("Enter a name.") });
       this.#type(this.#value);
     }
     return user;
+  }
+
+  #pick(name) {
+    if (this.#rejecting?.errors.user) this.#rejecting.reject({});
+    this.set(name);
   }
 
   #offer(names) {
@@ -70,7 +77,7 @@ export class PersonField {
     if (!count || isComposed(event)) return;
     if (event.key === "ArrowDown") this.#active = (this.#active + 1) % count;
     else if (event.key === "ArrowUp") this.#active = (Math.max(this.#active, 0) + count - 1) % count;
-    else if (event.key === "Enter" && this.#active >= 0) this.set(this.#names[this.#active]);
+    else if (event.key === "Enter" && this.#active >= 0) this.#pick(this.#names[this.#active]);
     else if (event.key === "Escape") this.collapse();
     else return;
     event.preventDefault();
@@ -81,7 +88,7 @@ export class PersonField {
   view({ id, invalid, noteID, optional = false }) {
     const isOpen = this.#names.length > 0;
     const option = (name, n) => html`
-      <div class="who" id="${id}-${n}" role="option" aria-selected=${n === this.#active} @click=${() => this.set(name)}>
+      <div class="who" id="${id}-${n}" role="option" aria-selected=${n === this.#active} @click=${() => this.#pick(name)}>
         ${avatar(name)}${nameView(name)}
       </div>
     `;
