@@ -44,7 +44,8 @@ def test_the_old_name_of_an_account_is_nowhere_in_the_page(new_context: NewConte
     ask("POST", f"/rooms/{quote(direct)}", own, Message="hello @ada")
     context = new_context(viewport={"width": 1280, "height": 800})
     colleague, person = visit_as(context.pages[0], node, "ada"), visit_as(new_context().pages[0], node, OLD)
-    expect(colleague.locator("#main")).to_contain_text(f"welcome, @{OLD}")
+    ask("PUT", "/me/profile", own, DisplayName=OLD.title())
+    expect(colleague.locator("#main")).to_contain_text(f"welcome, @{OLD.title()}")
 
     settings = context.new_page()
     settings.goto(f"{node.url}/#//users")
@@ -55,7 +56,9 @@ def test_the_old_name_of_an_account_is_nowhere_in_the_page(new_context: NewConte
     expect(settings.locator("#rename-user-dialog")).to_contain_text("taken")
     assert not axe.is_there() or axe.complaints(settings) == []
     settings.get_by_label("New name").fill(NEW)
+    settings.get_by_label("Display name").fill("")
     settings.keyboard.press("Enter")
+    expect(settings.locator("#snackbar")).to_contain_text("The account is now called")
     expect(settings.locator("#users")).to_contain_text(NEW)
 
     for page in (settings, colleague, person):
