@@ -81,3 +81,4 @@ def test_member_downloads_a_period_and_a_thread(node, new_context):
     (question := page.locator("#log .message", has_text="question")).hover()
     question.get_by_role("button", name="More actions").click()
     assert downloaded(page.get_by_role("menuitem", name="Download thread")) == ["question", "answer"]
+    expect(page.locator("#snackbar")).to_contain_text("The download is ready.")

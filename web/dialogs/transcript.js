@@ -6,6 +6,7 @@ import { numberText, sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { saveFile } from "../ui/download.js";
 import { html } from "../ui/render.js";
+import { hideSnackbar, snackbar } from "../ui/snackbar.js";
 import { FormDialog } from "./form-dialog.js";
 
 // As in server/drivers/routes/transcripts.py.
@@ -30,8 +31,11 @@ export function mountTranscripts(app) {
     const file = await chat.downloadTranscript({ ...wanted, timeZone: timeZone(), language, signal });
     if (!signal.aborted) saveFile(file, `${name}.zip`);
   }
-  const sayDone = () => notice(t("The download is ready. Unpack the file, and open index.html."));
-  const sayFailed = (/** @type {Error} */ problem) => notice(sentences(t("Nothing was downloaded."), errorText(problem)));
+  const sayDone = () => snackbar(t("The download is ready. Unpack the file, and open index.html."));
+  const sayFailed = (/** @type {Error} */ problem) => {
+    hideSnackbar();
+    notice(sentences(t("Nothing was downloaded."), errorText(problem)));
+  };
 
   const dialog = new FormDialog({
     name: "transcript", title: t("Download messages"), yes: t("Download"),
@@ -67,7 +71,7 @@ export function mountTranscripts(app) {
     /** @param {string} room @param {number} thread */
     ofThread(room, thread) {
       const { signal } = running;
-      notice(t("Preparing the download…"));
+      snackbar(t("Preparing the download…"));
       download({ room, thread }).then(sayDone, (problem) => signal.aborted || sayFailed(problem));
     },
   };
