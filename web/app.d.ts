@@ -37,7 +37,7 @@ export type App = {
   newDirect(): void;
   openDirect(users: string[]): void;
   setDrawer(open: boolean): void;
-  showJoined(): void;
+  showJoined(room?: string): void;
   showMembers(): void;
   /** Opens the picker beside `opener`. `onPick` is not called if it is dismissed. */
   pickEmoji(opener: Element, onPick: (emoji: string) => void): void;

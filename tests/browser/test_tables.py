@@ -48,6 +48,7 @@ def test_administrator_edits_people_and_changes_several_rows_at_once(new_context
     page.get_by_label("Select dan").click()
     page.get_by_label("Select bob").click(modifiers=["Shift"])
     page.get_by_role("button", name="Add to a room").click()
+    expect(page.locator("#add-to-room .selected-names")).to_have_text("dan, cat and bob")
     page.select_option("#add-to-room-room", "board")
     assert complaints(page) == []
     page.click("#add-to-room [type=submit]")
@@ -70,6 +71,14 @@ def test_administrator_edits_people_and_changes_several_rows_at_once(new_context
     act(page, "board", "Add everybody")
     answer(page, "Add everybody")
     expect(page.locator("#team-rooms-status")).to_have_text("1 person was added.")
+    act(page, "old", "People in this room")
+    page.get_by_role("combobox", name="Add a person").fill("bob")
+    page.keyboard.press("Enter")
+    page.locator("#room-joined").get_by_role("button", name="Actions for =Bob Berg").click()
+    page.get_by_role("menuitem", name="Make owner").click()
+    expect(page.locator("#room-owners-status")).to_contain_text("is now an owner")
+    page.click("#joined-close")
+    expect(page.locator("#team-rooms tr", has=page.get_by_label("Select old"))).to_contain_text("Bob Berg")
     for room in ("lab", "old"):
         page.get_by_label(f"Select {room}").click()
     assert complaints(page) == []

@@ -19,7 +19,7 @@ const LOADED_MAX = 10_000;
 const SHOWN_MAX = 200;
 
 /**
- * Returns the function that opens it for the open room.
+ * Returns the function that opens it for a room, by default the open one.
  * @param {import("../app.js").App} app
  */
 export function mountJoined(app) {
@@ -28,7 +28,7 @@ export function mountJoined(app) {
   let owners = new Set();
   /** @type {string[] | null} */
   let users = null;
-  let [room, query, problem] = ["", "", ""];
+  let [room, query, problem, openedAt] = ["", "", "", ""];
 
   const search = (/** @type {string} */ text) => {
     query = text;
@@ -86,7 +86,8 @@ export function mountJoined(app) {
   const list = new Form("room-owners", () => dialog.draw());
   store.on("rooms", () => dialog.open && dialog.draw());
   const adding = new AddingPeople(chat, { draw: () => dialog.draw(), has: (user) => Boolean(users?.includes(user)), added: load });
-  const follow = () => (store.shown !== "room" || store.room !== room || !store.account) && dialog.close();
+  const place = () => `${store.shown}/${store.room}`;
+  const follow = () => (place() !== openedAt || !store.account) && dialog.close();
   for (const topic of ["room", "page", "account"]) store.on(topic, follow);
 
   async function load() {
@@ -104,8 +105,8 @@ export function mountJoined(app) {
     dialog.draw();
   }
 
-  return () => {
-    [room, query, problem, users] = [store.room, "", "", null];
+  return (name = store.room) => {
+    [room, query, problem, users, openedAt] = [name, "", "", null, place()];
     list.reset();
     adding.reset();
     dialog.show();

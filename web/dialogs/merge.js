@@ -72,7 +72,7 @@ function view() {
   const select = ({ id, invalid, noteID }) => html`
     <select id=${id} name="into" aria-invalid=${invalid} aria-describedby=${noteID}
       @change=${(/** @type {{ target: HTMLSelectElement }} */ { target }) => choose(target.value)}>
-      <option value="">${t("Choose a room.")}</option>
+      <option value="">${t("Choose a room")}</option>
       ${choices().map(({ name, title, isPrivate }) => html`<option value=${name}>${isPrivate ? t("{room} (private)", { room: title }) : title}</option>`)}
     </select>`;
   return html`

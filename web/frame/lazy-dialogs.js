@@ -16,7 +16,7 @@ export function mountLazyDialogs(app) {
   app.manageMembers = (room) => use((dialogs) => dialogs.manageMembers(room));
   app.newDirect = () => use((dialogs) => dialogs.newDirect());
   app.openDirect = (users) => use((dialogs) => dialogs.openDirect(users));
-  app.showJoined = () => use((dialogs) => dialogs.showJoined());
+  app.showJoined = (room) => use((dialogs) => dialogs.showJoined(room));
   app.showMembers = () => use((dialogs) => dialogs.showMembers());
   app.showSettings = () => use((dialogs) => dialogs.showSettings());
   const useMenu = onDemand(app, () => import("./menus.js"), { preloads: true });

@@ -1,6 +1,6 @@
 // The table of all accounts, for administrators: add people, and change their profiles, rooms, roles, passwords and logins.
 
-import { isolated, listText, t, tc, tn } from "../text/i18n.js";
+import { isolated, t, tc, tn } from "../text/i18n.js";
 import { untilText } from "../ui/external.js";
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
@@ -19,7 +19,7 @@ import { NAME, NEW_PASSWORD } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 import { SessionList } from "../ui/session-list.js";
-import { dayView, isOlder, Table } from "../ui/table.js";
+import { dayView, isOlder, selectedNames, Table } from "../ui/table.js";
 
 const INACTIVE_DAYS = 30;
 const POLL_MS = 2000; // while messages are being deleted
@@ -160,6 +160,7 @@ export class UsersPage {
       name: "user-sessions",
       view: () => [this.#sessionsDialog.heading(t("Logins and tokens of {user}", { user: this.#sessions.user })), this.#sessions.view()],
     });
+    app.store.on("people", () => app.store.shows("users") && draw());
     app.store.on("grants", () => app.store.shows("users") && this.#load());
     this.#adding = new FormDialog({
       name: "add-user",
@@ -214,8 +215,7 @@ export class UsersPage {
   }
 
   async #changeAll(users, question, options, change, done) {
-    // A selection may have rows that the search hides.
-    const more = html`<p class="selected-names" tabindex="0">${listText(users.map(({ User }) => User))}</p>`;
+    const more = selectedNames(users.map(({ User }) => User));
     if (await this.#app.ask(question, { ...options, more })) await this.#table.changeEach(users, ({ User }) => change(User), done);
   }
 

@@ -9,7 +9,7 @@ import { refusalView } from "../ui/controls.js";
 import { permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
-import { dayView, isOlder, Table } from "../ui/table.js";
+import { dayView, isOlder, selectedNames, Table } from "../ui/table.js";
 
 /** @typedef {import("../protocol.js").TeamRoom} Room */
 
@@ -83,7 +83,8 @@ export class RoomsPage {
       failed: (/** @type {unknown} */ problem) => table.form.fail(problem),
     });
     store.on("trash", () => store.shows("rooms") && !table.form.busy && table.load());
-    document.addEventListener("close", ({ target }) => target === app.find("members-dialog") && store.shows("rooms") && table.load(), true);
+    const isOfPeople = (/** @type {any} */ { id }) => ["members-dialog", "joined-dialog"].includes(id);
+    document.addEventListener("close", ({ target }) => isOfPeople(target) && store.shows("rooms") && table.load(), true);
   }
 
   enter() {
@@ -105,7 +106,9 @@ export class RoomsPage {
     return [
       (!room.Private || this.#app.store.rooms.has(room.Name)) && { label: t("Open room"), href: permalink(room.Name) },
       { label: t("Edit title"), run: editTitle },
-      room.Private && { label: t("Members"), run: () => this.#app.manageMembers(room.Name) },
+      room.Private
+        ? { label: t("Members"), run: () => this.#app.manageMembers(room.Name) }
+        : { label: t("People in this room"), run: () => this.#app.showJoined(room.Name) },
       !room.Archived && { label: t("Add everybody"), run: () => this.#addEverybody(room) },
       // The dialog offers the rooms that this person sees, and nobody merges a private room from outside.
       !room.Archived && this.#app.store.rooms.has(room.Name) && {
@@ -176,5 +179,5 @@ export class RoomsPage {
   }
 }
 
-/** Lists the selected rooms in a confirmation, because the search may hide some of them. @param {Room[]} rooms */
-const namesView = (rooms) => rooms.length > 1 && html`<p class="selected-names" tabindex="0">${listText(rooms.map(titleOf))}</p>`;
+/** @param {Room[]} rooms */
+const namesView = (rooms) => rooms.length > 1 && selectedNames(rooms.map(titleOf));

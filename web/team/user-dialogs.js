@@ -4,6 +4,7 @@ import { FormDialog } from "../dialogs/form-dialog.js";
 import { sentences, t, tc, tn } from "../text/i18n.js";
 import { byName, cleanName } from "../text/names.js";
 import { html } from "../ui/render.js";
+import { selectedNames } from "../ui/table.js";
 
 /** @typedef {import("../protocol.js").Answers["GET"]["users"][number]} User */
 /** @typedef {import("../protocol.js").TeamRoom} Room */
@@ -82,12 +83,12 @@ export class AddToRoom {
       name: "add-to-room",
       title: () => tn("Add {count} person to a room", "Add {count} people to a room", this.#users.length),
       yes: t("Add"),
-      fields: (/** @type {Form} */ form) => form.labelled(about, (/** @type {Control} */ { id, invalid, noteID }) => html`
+      fields: (/** @type {Form} */ form) => [selectedNames(this.#users), form.labelled(about, (/** @type {Control} */ { id, invalid, noteID }) => html`
         <select id=${id} name="room" autofocus aria-invalid=${invalid} aria-describedby=${noteID}>
           <option value="">${t("Choose a room")}</option>
           ${group(tc("kind of room", "Public"), this.#rooms.filter((room) => !room.Private))}
           ${group(tc("kind of room", "Private"), this.#rooms.filter((room) => room.Private))}
-        </select>`),
+        </select>`)],
       check: /** @type {any} */ ((/** @type {{ room: string }} */ { room }) => !room && { room: t("Choose a room.") }),
       send: (/** @type {{ room: string }} */ { room }) => chat.addPeople(room, { users: this.#users }),
       done: (/** @type {object} */ _, /** @type {{ Added: number }} */ { Added }) => done(addedText(Added)),

@@ -4,7 +4,7 @@
 import { isRefusal } from "../state/rights.js";
 import { rowsNamed, withRows } from "../text/csv-rows.js";
 import { keysOf, rank } from "../text/finding.js";
-import { locale, t, tn } from "../text/i18n.js";
+import { listText, locale, t, tn } from "../text/i18n.js";
 import { byName, cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { iconButton, rowMenu, searchField } from "./controls.js";
@@ -55,6 +55,9 @@ export const dayView = (day) => (day ? html`<time datetime=${day}>${dates.format
 
 /** Whether a day is more than that many days ago, or unknown. @param {string | undefined} day @param {number} days */
 export const isOlder = (day, days) => !day || Date.parse(day) < Date.now() - (days + 1) * DAY_MS;
+
+/** Lists the selected rows in a dialog, because the search may hide some of them. @param {string[]} names */
+export const selectedNames = (names) => html`<p class="selected-names scrolls" tabindex="0">${listText(names)}</p>`;
 
 /** @template {object} Row */
 export class Table {
