@@ -7,6 +7,7 @@ committed history. The client runs as an optional fault, so runs without it are 
 from __future__ import annotations
 
 from functools import partial
+from operator import itemgetter
 from random import Random
 from typing import Any
 
@@ -99,7 +100,11 @@ class ConversationClient(Fault):
             page = orjson.dumps([{"ID": number} for number in expected])
             found = members_by_id(state.conversation.decorated(key, page, partial(name_json, state)))
             resumed = {changed.id for changed in state.conversation.changed_after(Changed.end_of(0), 10**6, key.__eq__)}
-            if found != expected or not resumed >= {number for number in expected if expected[number]}:
+            # What a copy has brought along has no stamps. So it has no order, and the copy's own frame shows it.
+            copies = {number for number in expected if state.moves.rows.originals(key, number)}
+            for members in (shown[number] for shown in (found, expected) for number in copies):
+                members.get("Reactions", []).sort(key=itemgetter("Emoji"))
+            if found != expected or not resumed | copies >= {number for number in expected if expected[number]}:
                 raise Violation(
                     "talk", f"node {node.id} shows {found} of {key!r} and resumes {resumed}, not {expected}"
                 )

@@ -43,7 +43,6 @@ from tests.support.chat.call_commands import about_calls
 from tests.support.chat.file_text_commands import about_file_texts
 from tests.support.chat.line_commands import about_lines
 from tests.support.chat.mail_commands import about_mail
-from tests.support.chat.move_commands import orders_to_move
 from tests.support.chat.note_commands import about_notes
 from tests.support.chat.nudge_commands import about_nudges
 from tests.support.chat.owner_commands import about_owners
@@ -161,9 +160,6 @@ class RoomClient(Client):
             return []
         message, state = random.choice(messages), random.choice(simulation.up()).maintenance.state
         commands = about_tasks(random, state, simulation.account_client.accounts, message.room, message.index)
-        # Only orders. The checkers would take a copy for a post and a deletion that no client has made.
-        mover, parent = random.choice(simulation.account_client.accounts), random.choice(messages)
-        commands += orders_to_move(mover, message.room, message.index, parent.room, parent.index)[::3]
         self.tries.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
         return self.tries[-1:]
 

@@ -14,6 +14,7 @@ import orjson
 
 from raftchat._log import Mapped
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
+from raftchat.chat.principals import copied_version
 from raftchat.chat.state import ChatState
 from raftchat.search.find import Search
 from raftchat.search.index_file import IndexFile
@@ -100,6 +101,8 @@ class Searcher(Client):
         """The words of each message that the searcher may read, between spaces."""
         texts: dict[int, str] = {}
         for entry in self._simulation.committed.entries[: state.applied_index + 1]:
+            if entry is not None and entry.kind == KIND_POST and copied_version(entry):
+                texts.pop(state.changes.message_changed_by(entry.index) or 0, None)
             if entry is None or entry.key == hidden or (room := state.room(entry.key)) is None:
                 continue
             # What a room's settings refuse is for `checkers/messages.py` to judge.

@@ -19,6 +19,7 @@ from .clients import Clients
 from .editor import Editor
 from .network import Network
 from .node import SimNode
+from .reorganiser import Reorganiser
 from .room_client import RoomClient
 from .scheduler import MS, SECOND, NodeClock, Scheduler
 from .searcher import Searcher
@@ -76,6 +77,7 @@ class Simulation:
         self.editor = Editor(self, p.stream(seed, "editor"))
         self.account_client = AccountClient(self, p.stream(seed, "owner"))
         self.room_client = RoomClient(self, p.stream(seed, "marker"))
+        self.reorganiser = Reorganiser(self, p.stream(seed, "reorganiser"))
         self.searcher = Searcher(self, p.stream(seed, "searcher"))
         self.checkers: list[Checker] = []
         self.faults: list[Fault] = []
@@ -160,7 +162,8 @@ class Simulation:
         for fault in self.faults:
             self.say(f"fault: {fault}")
             scheduler.after(0, fault.start)
-        for client in (self.clients, self.editor, self.account_client, self.room_client, self.searcher):
+        clients = self.clients, self.editor, self.account_client, self.room_client, self.reorganiser, self.searcher
+        for client in clients:
             client.start()
         scheduler.run_until(plan.heal_us)
         self._heal()
@@ -239,7 +242,12 @@ class Simulation:
         pending = [post.number for post in (*self.clients.posts, *self.clients.repeats) if not post.outcome]
         pending += [
             asked.number
-            for asked in (*self.editor.tries, *self.account_client.tries, *self.room_client.tries)
+            for asked in (
+                *self.editor.tries,
+                *self.account_client.tries,
+                *self.room_client.tries,
+                *self.reorganiser.tries,
+            )
             if not asked.outcome
         ]
         if pending:

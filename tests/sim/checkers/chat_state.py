@@ -13,13 +13,16 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from raftchat.chat import principals
+from raftchat.chat.accounts.renames import KIND_RENAME
 from raftchat.chat.apply import advance, apply_command, apply_members, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
 from raftchat.chat.keyspaces import Space
+from raftchat.chat.moves.moves import KIND_MOVE
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace
+from tests.support.chat.move_commands import moved_by
 from tests.support.reference_log.log import Entry, KeyRun, pack
 
 from ..node import SimNode
@@ -75,12 +78,14 @@ class ChatStates(Checker):
             entry = entries[model.applied_index + 1]
             assert entry is not None
             rest = self._digests[-1].rest
-            if entry.kind in (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP):
+            if entry.kind == KIND_POST and principals.copied_version(entry):
+                apply_in_run(model, entry)
+                self._reached["message moved" if moved_by(model, entry) else "message not moved: void copy"] += 1
+                rest = rest_after(model, KIND_MOVE, rest)
+            elif entry.kind in (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP):
                 rooms = len(model.rooms)
                 is_admitted = apply_in_run(model, entry)
                 is_rich = is_admitted and entry.kind == KIND_POST and not entry.value.startswith(b'"User"')
-                if is_rich:
-                    apply_members(model, [entry])
                 if not is_admitted:
                     self._reached["post refused by its room"] += 1
                     rest = rest_after(model, KIND_REMOVE_ROOM if entry.key not in model.rooms else KIND_DELETE, rest)
@@ -138,6 +143,11 @@ class ChatStates(Checker):
             self._reached[f"access: {refusal or act}"] += 1
         elif entry.kind == KIND_REMOVE_ROOM and self._model.access.is_vacant(entry.key):
             self._reached["access: closed with its room"] += 1
+        elif entry.kind == KIND_RENAME and self._model.renames.last_id == entry.index:
+            self._reached["account renamed"] += 1
+        elif entry.kind == KIND_EDIT and b'"Renamed":' in entry.value:
+            made = self._model.changes.message_changed_by(entry.index) is not None
+            self._reached["message amended" if made else "message not amended: void"] += 1
         elif entry.kind in (KIND_EDIT, KIND_DELETE):
             made = self._model.changes.message_changed_by(entry.index) is not None
             what = "edited" if entry.kind == KIND_EDIT else "deleted"
@@ -170,11 +180,16 @@ class ChatStates(Checker):
 def apply_in_run(state: ChatState, entry: Entry) -> bool:
     """Apply an entry that is no command, as a batch of its own. False: it is a post that is refused."""
     if entry.kind == KIND_POST and principals.refusal(state, entry):
-        advance(state, _Alone(entry), entry.index, entry.index)  # Its session has ended, for example.
-        return False
+        advance(state, _Alone(entry), entry.index, entry.index)  # Its session has ended, or it is a copy.
+        return bool(moved_by(state, entry))
     apply_runs(state, entry.index, [run_of(entry)])
     settings = state.room_settings
-    return entry.kind != KIND_POST or entry.key not in settings.watched or settings.admits(state, entry)
+    if entry.kind != KIND_POST:
+        return True
+    is_admitted = entry.key not in settings.watched or settings.admits(state, entry)
+    if is_admitted and not entry.value.startswith(b'"User"'):
+        apply_members(state, [entry])
+    return is_admitted
 
 
 class _Alone(NamedTuple):

@@ -14,10 +14,11 @@ from collections.abc import Iterator
 from contextlib import nullcontext
 from functools import partial
 from typing import NamedTuple, TypeGuard
+from unittest.mock import patch
 
 import orjson
 
-from raftchat.chat.apply import apply_command, apply_members
+from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
 from raftchat.chat.messages.pagination import Undeleted, select
 from raftchat.chat.messages.rendering import render_messages
@@ -25,6 +26,7 @@ from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import period_ms
 from raftchat.server.core.services.fanout import edited_frames
+from tests.support.chat.move_commands import moved_by
 from tests.support.reference_log.header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES, VERSION
 from tests.support.reference_log.log import Entry
 from tests.support.reference_log.records import HEADER_LAYOUT, RECORD_HEADER_BYTES, Header
@@ -51,16 +53,20 @@ class Messages(Checker):
         self._reached = simulation.trace.reached
         self._changes: dict[int, list[_Change]] = {}
         """Of each message, by its ID, in order."""
+        self._moved: dict[int, int] = {}
+        """By the ID of a copy, that of its original."""
 
     def ended(self) -> None:
         refused = set(self._refused())
-        if not self.simulation.editor.tries and not refused:
+        if not (self.simulation.editor.tries or refused or self._moved):
             return
         self._check_told()
         for entry in filter(None, self.simulation.committed.entries):
             if entry.index in refused:
                 if entry.kind == KIND_POST:
                     self._changes[entry.index] = [_Change(entry.index, None)]
+            elif original := self._moved.get(entry.index):
+                self._changes.setdefault(original, []).append(_Change(entry.index, None))
             elif entry.kind in (KIND_EDIT, KIND_DELETE):
                 change = parse_change(entry.kind, entry.key, entry.value)
                 text = _text_of(entry) if entry.kind == KIND_EDIT else None
@@ -71,17 +77,27 @@ class Messages(Checker):
         self._settle(settled)
         self._search(settled)
         for node in nodes:
-            for key, room in node.maintenance.state.rooms.items():
-                if node.maintenance.state.changes.in_room(key):
-                    self._read(node, key, room)
-            self._stream(node)
+            state = node.maintenance.state
+            # A pending rename words the line of a call anew, and that text has no number.
+            with patch.object(state.renames, "pending", {}):
+                for key, room in state.rooms.items():
+                    if state.changes.in_room(key):
+                        self._read(node, key, room)
+                self._stream(node)
 
     def _refused(self) -> Iterator[int]:
-        """The posts and edits that the settings of their rooms forbid."""
+        """The posts and edits that the settings of their rooms forbid, and void copies and amendments.
+
+        It also notes the moves.
+        """
         state = ChatState()
         for entry in filter(None, self.simulation.committed.entries if self.simulation.plan.marks else ()):
-            if entry.kind == KIND_EDIT and state.room_settings.is_archived(entry.key):
-                if parse_change(entry.kind, entry.key, entry.value).is_call_line:
+            edit = parse_change(entry.kind, entry.key, entry.value) if entry.kind == KIND_EDIT else None
+            if edit and edit.renamed:
+                if (edit.amends, edit.renamed) != (state.changes.version_of(edit.id), state.renames.last_id):
+                    yield entry.index
+            elif edit and state.room_settings.is_archived(entry.key):
+                if edit.is_call_line:
                     self._reached["line of a call edited in an archived room"] += 1
                 else:
                     yield entry.index
@@ -89,8 +105,8 @@ class Messages(Checker):
                 apply_command(state, entry)
             elif not apply_in_run(state, entry):
                 yield entry.index
-            elif entry.value.startswith(b'"BuiltInCall"'):
-                apply_members(state, [entry])
+            elif original := moved_by(state, entry):
+                self._moved[entry.index] = original
 
     # What clients were told
 
@@ -165,7 +181,7 @@ class Messages(Checker):
         )
         for _, payload in frames:
             frame = orjson.loads(payload)
-            if (message := frame.get("Post") or frame.get("Edited")) is not None:
+            if (message := frame.get("Post") or frame.get("Edited") or frame.get("Changed")) is not None:
                 said[message["ID"]] = message["Message"].partition(" ")[0].encode()
             else:
                 said.pop(frame["Deleted"]["ID"], None)

@@ -10,6 +10,7 @@ from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.entries import Entry
 from raftchat.chat.state import ChatState
+from tests.support.chat.move_commands import moved_by
 
 MEMBERS = ("Pinned", "Replies", "LastReplyID", "Reactions")
 
@@ -27,6 +28,9 @@ class Model:
         """`state`: right after that entry."""
         if entry.kind == KIND_POST:
             self._posts[entry.index] = entry.key, orjson.loads(b"{%b}" % entry.value).get("Thread")
+            if original := moved_by(state, entry):
+                carried = [(entry.index, *rest) for number, *rest in self._toggles if number == original]
+                self._toggles |= dict.fromkeys(carried)
         elif entry.kind in (KIND_REACTION, KIND_PIN) and not state.room_settings.is_archived(entry.key):
             said, private = orjson.loads(entry.value), state.access.rooms.get(entry.key)
             what = (said["ID"], said["Emoji"], said["By"]) if "Emoji" in said else (said["ID"], "", 0)

@@ -17,17 +17,26 @@ def orders_to_move(account, key, message, target, parent):
     ]
 
 
-def next_copies(state, members):
+def next_copies(state, members, text="moved"):
     """For each order, the copy of its next message, as the leader writes it."""
     found = []
     for order in state.moves.orders.values():
         id = next(state.moves.left_of(state, order))
         place = {"ReplyTo": order.thread, "Thread": order.thread, "ThreadOnly": bool(order.thread and id % 2)}
         moved = {"Moved": {"ID": id, "PostedAt": "2020-01-01T00:00:00.000Z"}, "NoAccount": True}
-        found.append(Command(KIND_POST, order.target, encode_post("mover", "moved", members | place | moved)))
+        found.append(Command(KIND_POST, order.target, encode_post("mover", text, members | place | moved)))
     return found
 
 
 def principal_of_copy(state, command):
-    id = orjson.loads(b"{%b}" % command.value)["Moved"]["ID"]
-    return principals.encode(principals.Kind.MOVE, state.changes.version_of(id))
+    return principals.encode(principals.Kind.MOVE, state.changes.version_of(_original(command)))
+
+
+def moved_by(state, entry):
+    """The message that an entry has moved, or 0. `state`: right after that entry."""
+    is_copy = entry.kind == KIND_POST and principals.copied_version(entry)
+    return _original(entry) if is_copy and state.may_be_live(entry.key, entry.index) else 0
+
+
+def _original(copy):
+    return orjson.loads(b"{%b}" % copy.value)["Moved"]["ID"]
