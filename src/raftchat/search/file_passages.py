@@ -42,8 +42,10 @@ def in_files(reader: Reader, state: ChatState, id: int, clauses: Sequence[Clause
 def _passage(text: str, words: Sequence[Clause]) -> str:
     """Return a line of the text around the rarest of these words, or an empty one if the text has none of them."""
     rarest, reach = _rarest(text, words), PASSAGE_CHARACTERS - _BEFORE_CHARACTERS
-    piece = _best_piece(text, rarest)
-    places = [marks(piece, [word]) for word in rarest]
+    # Among places with the same words, one that has the rarest as it was typed wins over one with another form of it.
+    deciding = rarest + [word._replace(variants=()) for word in rarest[:1] if word.variants]
+    piece = _best_piece(text, deciding)
+    places = [marks(piece, [word]) for word in deciding]
 
     def words_from(first: list[int]) -> list[bool]:
         return [any(first[0] <= start < first[0] + reach for start, _ in of_word) for of_word in places]

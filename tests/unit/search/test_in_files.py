@@ -197,8 +197,8 @@ def test_damaged_index_does_not_hide_a_file(history: History) -> None:
     assert [found.id for found in search.found()] == [id]
 
 
-def quoted(history: History, id: int, text: str) -> list[tuple[str, list[str]]]:
-    files = in_files(history.reader, history.state, id, parse(text, history.state).clauses)
+def quoted(history: History, id: int, text: str, match: str = "exact") -> list[tuple[str, list[str]]]:
+    files = in_files(history.reader, history.state, id, parse(text, history.state, match=match).clauses)
     return [(file["Passage"], [file["Passage"][start:end] for start, end in file["Marks"]]) for file in files]
 
 
@@ -222,6 +222,13 @@ def test_passage_shows_the_word_that_is_rare_in_the_file(history: History, query
     common = "What is the end of a contract? " * 300
     ((_, marked),) = quoted(history, share(history, "", f"{common}Give notice early. {'filler ' * 900}{common}"), query)
     assert "notice" in marked
+
+
+@pytest.mark.parametrize("between", [100, 900])
+def test_passage_prefers_the_typed_form_of_a_word_but_not_to_more_words(history: History, between: int) -> None:
+    id = share(history, "", f"An application to Acme. {'filler ' * between}All applications.")
+    assert quoted(history, id, "applications", "similar")[0][1] == ["applications"]
+    assert quoted(history, id, "applications acme", "similar")[0][1] == ["application", "Acme"]
 
 
 @pytest.mark.parametrize("oldest_first", [False, True])
