@@ -34,6 +34,15 @@ declare(
     Kind(409, False, "Messages are still being moved into or out of this thread. Try again in a moment."),
 )
 declare("move_shows_more", Kind(409, False, "People who cannot read these messages now could read them afterwards."))
+declare(
+    "move_takes_replies",
+    Kind(
+        403,
+        False,
+        "Others have replied, so you can move this only to a room that they all can read and that you do not own. Ask"
+        " an owner of this room, or an administrator.",
+    ),
+)
 declare("move_waits", Kind(503, True, "The move was accepted, and will continue as soon as possible."))
 
 
@@ -88,6 +97,8 @@ async def move(
     order = state.moves.orders.get(id)
     if order is None or (order.target, order.reply_to) != (target, reply_to):
         given = BeginMove(id, session.account.id, target.decode(), reply_to, is_own, may_show_more)
+        if is_own and target != room and _takes_replies_away(services, session, room, id, target):
+            raise Problem("move_takes_replies")
         _require_possible(services, room, given)
         if manager:
             await manager.audit(services, "move message", f"{room.decode()} {id}")
@@ -108,6 +119,26 @@ async def _manager(services: Services, writer: Writer, room: bytes) -> Manager:
         if problem.code in ("admin_only", "owner_only", "loopback_only"):
             raise Problem("move_forbidden") from None
         raise
+
+
+def _takes_replies_away(services: Services, session: Session, room: bytes, id: int, target: bytes) -> bool:
+    """Whether an author who does not manage the room would hide other people's replies from them, or come to own them.
+
+    The owner of a public target cannot delete there, but could move the thread on to a private room.
+    """
+    replica, mover = services.replica, session.account
+    state = replica.state
+    if session.rooms is None and (mover.is_admin or state.owns(mover.id, room)):
+        return False
+    owns_target = state.owns(mover.id, target)
+    with reading():
+        for reply in state.conversation.replies_after(room, id, 0):
+            if (fields := replica.stored_fields(room, reply)) is None or mover.wrote(reply, fields):
+                continue
+            author = state.accounts.author_of(reply, fields)
+            if owns_target or (not state.may_read(author.id, target) if author else target in state.access.rooms):
+                return True
+    return False
 
 
 def _require_possible(services: Services, room: bytes, given: BeginMove) -> None:

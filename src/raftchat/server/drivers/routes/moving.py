@@ -56,10 +56,11 @@ def _answer(services: Services, there: Whereabouts) -> Response:
     answers=api.answer(MovedMessage, "The message has moved. Its replies follow, also if the leader changes."),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "For its author, the room's owners and administrators, if they can read it and may write at the target. Nothing"
-        " moves into or out of a direct room. Each message gets a new ID and `Moved`, and keeps its author, files,"
-        " reactions, pin, saved marks and followers. Nobody is notified, and no hook or bot is called. A later reply"
-        " to an old ID is posted at the new place. Repeating the request is safe. It counts for `--post-rate`."
+        "For its author, the room's owners and administrators, if they can read it and may write at the target. As"
+        " its author alone, you take other people's replies only to a room that they can read and you do not own."
+        " Nothing moves into or out of a direct room. Each message gets a new ID and `Moved`, and keeps its author,"
+        " files, reactions, pin, saved marks and followers. Nobody is notified, and no hook or bot is called. A later"
+        " reply to an old ID is posted at the new place. Repeating the request is safe. It counts for `--post-rate`."
     ),
     parameters=[MESSAGE_ID],
     body=api.json_body(Move),

@@ -152,6 +152,23 @@ def test_a_move_needs_the_right_to_the_message_and_to_the_target(team: Movers) -
     ]
 
 
+def test_an_author_takes_the_replies_of_others_only_where_these_keep_them_and_the_author_gains_no_power(
+    team: Movers,
+) -> None:
+    root, alone = team.write(team.yan, "question"), team.write(team.yan, "soliloquy")
+    team.reply(team.bob, root)
+    team.reply(team.yan, alone)
+    team.put(team.yan, "den")
+    team.let_in("bob", token=team.yan, room="den")
+    team.create("stage", team.yan)  # As its owner, yan could move the thread on to den.
+    assert [code(team.move(team.yan, root, Room=room)) for room in ("den", "stage", NAME)] == ["move_takes_replies"] * 3
+    team.moved(team.yan, alone, Room="den")
+    team.let_in("bob")
+    copy = team.moved(team.yan, root, Room=NAME)
+    team.put(team.zoe, "attic")
+    team.moved(team.zoe, copy, NAME, Room="attic")  # An owner of the thread's room may.
+
+
 def test_a_move_that_shows_messages_to_more_people_asks_first(team: Movers) -> None:
     asked = team.move(team.zoe, team.message, NAME, Room="a").json()
     assert (asked["code"], asked["values"]) == ("move_shows_more", {"people": 1})
@@ -201,10 +218,10 @@ def test_the_copy_of_a_deleted_persons_message_does_not_belong_to_a_namesake(tea
 
 
 def test_replies_during_and_after_a_move_end_up_in_the_moved_thread_in_order(team: Movers) -> None:
-    root = team.write(team.zoe, "root")
-    first = team.reply(team.yan, root, "1")
+    root = team.write(team.yan, "root")
+    first = team.reply(team.zoe, root, "1")
     with team.replies_held_back():
-        moving = team.move(team.zoe, root, Room=NAME).json()
+        moving = team.move(team.yan, root, Room=NAME).json()
         assert moving["Left"] == 1
         team.reply(team.yan, root, "2")
         assert code(team.ask("POST", "/rooms/a", team.bob, {"Message": "no", "ReplyTo": root})) == "thread_moved"
