@@ -56,11 +56,12 @@ async function merge() {
 }
 
 /** @param {Plan} plan */
-const effects = ({ People, Hooks, PeopleLeft, HooksLeft, TokensLeft, ScheduledLeft }) => [
+const effects = ({ People, Hooks, PeopleLeft, HooksLeft, HooksRefused, TokensLeft, ScheduledLeft }) => [
   People ? tn("{count} person joins that room.", "{count} people join that room.", People) : t("Nobody new joins that room."),
   Hooks && tn("{count} webhook moves there, and keeps its address.", "{count} webhooks move there, and keep their addresses.", Hooks),
   PeopleLeft && tn("{count} external person stays behind. An administrator can add them.", "{count} external people stay behind. An administrator can add them.", PeopleLeft),
   HooksLeft && tn("{count} webhook stops, because its creator cannot read that room.", "{count} webhooks stop, because their creators cannot read that room.", HooksLeft),
+  HooksRefused && tn("{count} webhook cannot post announcements there until its creator is an owner.", "{count} webhooks cannot post announcements there until their creators are owners.", HooksRefused),
   TokensLeft && tn("{count} token for this room does not work in that one.", "{count} tokens for this room do not work in that one.", TokensLeft),
   ScheduledLeft && tn("{count} scheduled message or reminder is not sent. Its writer is told.", "{count} scheduled messages or reminders are not sent. Their writers are told.", ScheduledLeft),
 ].filter(Boolean);

@@ -32,6 +32,7 @@ _MERGE_COUNTS = {
     "Hooks": "hooks that move",
     "PeopleLeft": "external people left behind",
     "HooksLeft": "hooks that stop",
+    "HooksRefused": "hooks that may not post announcements",
     "TokensLeft": "tokens only for the archived room",
     "ScheduledLeft": "scheduled messages that fail",
 }

@@ -21,7 +21,7 @@ from raftchat.chat.events import OF_EVERY_PART, Joined
 from raftchat.chat.hooks.registry import ROOM_HOOKS_MAX
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command
-from raftchat.chat.rooms.lines import LineKind
+from raftchat.chat.rooms.lines import Line, LineKind
 from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.chat.rooms.visibility import is_in_room, takes_part
 from raftchat.chat.values import Filled, Positive, Requested
@@ -84,11 +84,17 @@ def may_come(state: ChatState, account: int, into: bytes, by: int) -> bool:
     return into in state.access.rooms or state.may_read(account, into) or state.accounts.may_administer(by)
 
 
-def merged_into(state: ChatState, key: bytes) -> bytes | None:
-    """Return the room into which an archived room was merged, if its latest lines tell that."""
+def merge_line(state: ChatState, key: bytes) -> Line | None:
+    """Return the line that says into which room an archived room was merged, if it is among its latest."""
+    if not state.room_settings.is_archived(key):
+        return None
     lines = state.lines.within(key, range(state.applied_index + 1), reverse=True)
     line = next((each for each in islice(lines, _LINES_READ_MAX) if each.kind is LineKind.MERGED), None)
-    return line.target if line and line.target and state.room_settings.is_archived(key) else None
+    return line if line and line.target else None
+
+
+def merged_into(state: ChatState, key: bytes) -> bytes | None:
+    return line.target if (line := merge_line(state, key)) else None
 
 
 class Merging(Part):

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 from raftchat.chat.accounts.accounts import Accounts
+from raftchat.chat.rooms.merging import merge_line
 from raftchat.chat.team.member_rights import is_full_member
 
 if TYPE_CHECKING:
@@ -65,10 +66,31 @@ class Invite(NamedTuple):
         return not (is_full_member(accounts.by_id.get(self.by)) if self.by_member else accounts.may_administer(self.by))
 
     def open_rooms(self, state: ChatState) -> list[str]:
-        """Return the invite's rooms, without those that the inviting member may no longer add people to."""
-        if not self.by_member:
-            return list(self.rooms)
-        return [room for room in self.rooms if member_may_add_to(state, self.by, room, external=self.external)]
+        """Return the invite's rooms as they are after merges, without those that its creator may no longer grant."""
+        return list(
+            dict.fromkeys(self._after_merges(state, room) for room in self.rooms if self._may_grant(state, room))
+        )
+
+    def _may_grant(self, state: ChatState, room: str) -> bool:
+        return not self.by_member or member_may_add_to(state, self.by, room, external=self.external)
+
+    def _after_merges(self, state: ChatState, room: str) -> str:
+        """Follow the room's merges as far as the invite may lead.
+
+        It leads to a private room only from a confidential one, since any other link may have been given to anybody.
+        A room that became private after it was chosen, by the invite or by the merge, is no longer the one meant.
+        """
+        private, seen = state.access.rooms, {room}
+        if room.encode() in private and private[room.encode()].made_ms > self.created_ms:
+            return room
+        while (line := merge_line(state, room.encode())) and (target := line.target.decode()) not in seen:
+            there = private.get(line.target)
+            is_meant = there is None or (there.members and there.made_ms <= line.time_ms)
+            is_fit = there is None or is_confidential(state, (room,), external=self.external)
+            if not (is_meant and is_fit and self._may_grant(state, target)):
+                break
+            seen.add(room := target)
+        return room
 
     def refusal(self, accounts: Accounts, time_ms: float) -> str | None:
         """Why it creates no account at that log time. A former administrator's links must not let them back in."""

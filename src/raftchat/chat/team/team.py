@@ -414,7 +414,7 @@ def _join_rooms(state: ChatState, entry: Entry, invite: Invite, account: Account
         elif is_public:
             state.my_rooms.apply(entry.index, Mark(account.id, 0, room, joined=True), 0)
         # A room that became private after the invite is not the one that the administrator chose.
-        elif private is not None and private.made_ms <= invite.created_ms:
+        elif private is not None and (private.made_ms <= invite.created_ms or room not in invite.rooms):
             state.access.admit(state, key, entry, account, invite.by)
         if state.is_listed(key) and state.may_read(account.id, key):
             state.tell(Joined(key, account.id, entry))

@@ -58,6 +58,9 @@ class Merged(Shape):
     people_left: Annotated[int, Rule("External people whom only an administrator can add to a public room.")]
     hooks: Annotated[int, Rule("How many hooks move. Their URLs stay.")]
     hooks_left: Annotated[int, Rule("Hooks that stay: their creator cannot read the other room.")]
+    hooks_refused: Annotated[
+        int, Rule("Hooks that move to an announcement room, and cannot post until their creator owns it.")
+    ]
     tokens_left: Annotated[int, Rule("Tokens that are limited to the archived room, and do not cover the other.")]
     scheduled_left: Annotated[
         int, Rule("Scheduled messages and room reminders. They fail, and their writers are told.")
@@ -74,6 +77,7 @@ class Merged(Shape):
     description=(
         "For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots join"
         " the other room, with their stars and sections. Its hooks move, and so does its place among the default rooms."
+        " Its invites follow as far as their creators may grant that, and to a private room only from a private one."
         " It keeps its messages, name and titles, and is archived with a line that leads on. If more people would read"
         " something private, it needs `ShowToMore` (409 `merge_shows_more`). After an interruption,"
         " repeat the request."
@@ -128,6 +132,11 @@ def _plan(state: ChatState, key: bytes, into: bytes, by: int) -> tuple[list[int]
         people_left=len(people) - len(coming),
         hooks=len(hooks),
         hooks_left=len(all_hooks) - len(hooks),
+        hooks_refused=sum(
+            state.room_settings.post_refusal(state, into, "", {"Hook": {"ID": hook.id}}) is not None
+            for hook in hooks
+            if not hook.url
+        ),
         tokens_left=sum(key in rooms and into not in rooms for rooms in limits),
         scheduled_left=sum(not (each.failure or each.is_reminder) for each in state.schedule.rows.messages_for(key)),
     )

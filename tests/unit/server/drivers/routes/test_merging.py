@@ -13,9 +13,13 @@ from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.rooms import access_commands
 from raftchat.chat.rooms.lines import LineKind
 from raftchat.chat.rooms.merging import FinishMerge
+from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.chat.team.commands import set_closed
+from tests.support.server.club import Club
+from tests.support.server.people import FAST
 from tests.support.server.team import ADMIN, NAME, TEXT
 from tests.support.server.waits import Wait, during
+from tests.support.server.worker import running
 from tests.support.waiting import wait_for
 from tests.unit.server.social_team import People
 from tests.unit.server.social_team import team as team
@@ -147,3 +151,38 @@ def test_purge_covers_what_a_hook_posted_before_its_room_was_merged(office):
     office.commit(begin_purge(office.account("yan"), ADMIN))
     wait_for("the purge has ended", lambda: not office.state.purges)
     assert office.texts(room="annex") == []
+
+
+def test_merge_counts_the_hooks_that_may_not_post_in_an_announcement_room(office):
+    hooks = [new_hook(office, token, "annex") for token in (office.yan, office.bob)]
+    office.ask("PUT", "/rooms/hall/settings", office.bob, {"Announcements": True}).raise_for_status()
+    assert merge(office, office.bob, "annex", "hall").json()["HooksRefused"] == 1
+    assert [office.ask("POST", hook, body={"text": "built"}).is_success for hook in hooks] == [False, True]
+
+
+@pytest.mark.parametrize(
+    ("inviter", "source", "target", "leads_to"),
+    [
+        ("cat", "public", "public", "new"),
+        ("ada", "private", "private", "new"),
+        ("bob", "private", "private", "new"),
+        ("cat", "private", "private", "old"),  # She does not own the new room.
+        ("ada", "public", "private", "old"),  # Such a link may have been given to anybody.
+    ],
+)
+def test_invite_leads_to_the_remaining_room_as_far_as_its_creator_may_grant_that(
+    tmp_path, inviter, source, target, leads_to
+):
+    with running(tmp_path, config=FAST) as worker:
+        club = Club(worker)
+        club.switch(Invites=True)
+        (club.put(club.bob, "old") if source == "private" else club.create("old", club.bob)).raise_for_status()
+        club.let_in("cat", "owner", club.bob, "old").raise_for_status()
+        code = club.code(getattr(club, inviter), Rooms=["old"])
+        worker.raft.time_ms += 1000
+        (club.put(club.bob, "new") if target == "private" else club.create("new", club.bob)).raise_for_status()
+        club.ask("POST", "/rooms/old/merge", club.bob, {"Into": "new", "ShowToMore": True}).raise_for_status()
+        assert club.ask("POST", "/team/check", body={"Invite": code}).json()["Rooms"] == [leads_to]
+        club.join("dan", code)
+        joined = worker.call(lambda: is_in_room(club.state, club.account("dan"), b"new"))
+        assert joined == (leads_to == "new")
