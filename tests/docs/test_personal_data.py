@@ -23,7 +23,8 @@ ROWS = {
     "Urgent messages": "urgent",
     "Scheduled": "schedule files tickets nudges",
     "Notices": "alerts directs handovers",
-    "Account": "accounts profiles status_ends factors sign_on externals grantors bots suspensions lapses openness",
+    "Account": "accounts profiles status_ends factors sign_on externals grantors bots suspensions lapses openness"
+    " known_passwords",
     "Former names": "renames",
     "Activity": "usage",
     "Logins": "renewals assistants push hooks team reset_links bot_passes bot_endpoints domain_names",

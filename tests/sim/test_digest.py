@@ -207,6 +207,7 @@ def full_state() -> ChatState:
     state.expired_rooms.keys[b"expired"] = None
     state.suspensions.owners[GrantKind.PASSKEY, 1] = 9
     state.lapses.lapsed.add(9)
+    state.known_passwords.load([(9, [(10, 9, 0)])], state)
     state.usage.last_days[9] = 1
     state.owners.add(b"kept", 9, 1000)
     state.handovers.news[9, 10] = handovers.News(1, ("kept",))

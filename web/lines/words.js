@@ -53,7 +53,8 @@ export function roomText(store, here, line) {
     case "token": return t("{name} made a token that can read here as {names}.", { name, names });
     case "password": return t("{name} set the password of {names}.", { name, names });
     case "reset": return AsAdmin ? t("{name} made a reset link for {names}, which was used.", { name, names }) : t("The password of {names} was reset by mail.", { names });
-    case "bot": return t("{name} changed the tokens or addresses of the bot {names}.", { name, names });
+    case "known_password": return t("{name} chose a password for {names}, and may still have a way in.", { name, names });
+    case "bot": return t("{name} set the tokens or addresses of the bot {names}.", { name, names });
     case "merged": return room ? tx("This room was merged into {room}.", { room }) : t("This room was merged into another one.");
     case "moved":
       if (Target === here) {
@@ -76,6 +77,7 @@ export function ownText(store, line) {
     case "password": return t("{name} set your password.", { name });
     case "reset_link": return t("{name} made a reset link for your account.", { name });
     case "reset": return line.AsAdmin ? t("{name} made a reset link for your account, which was used.", { name }) : t("Your password was reset by mail.");
+    case "room_lost": return t("You have lost a private room or conversation. Shortly before, {name} had a way in or let somebody in.", { name });
     case "mail_server": return t("{name} chose the team’s mail server. It sees the missed messages that it mails.", { name });
     default: return roomText(store, "", line);
   }

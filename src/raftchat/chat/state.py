@@ -19,6 +19,7 @@ from raftchat.chat.accounts.assistants import Assistants
 from raftchat.chat.accounts.externals import Externals
 from raftchat.chat.accounts.factors import Factors
 from raftchat.chat.accounts.grantors import Grantors
+from raftchat.chat.accounts.known_passwords import KnownPasswords
 from raftchat.chat.accounts.lapses import Lapses
 from raftchat.chat.accounts.markup import Markup
 from raftchat.chat.accounts.profiles import Profiles
@@ -223,6 +224,7 @@ class ChatState:
     handovers: Handovers
     additions: Additions
     usage: Usage
+    known_passwords: KnownPasswords
     signs: Signs
     migrations: Migrations
 

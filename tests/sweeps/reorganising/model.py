@@ -188,8 +188,6 @@ class Team:
             if room.members is not None:  # An opened room begins afresh, and its titles stay secret.
                 self.secret_titles += room.titles
                 room.titles, room.is_archived = [], False
-                # Without messages, it is listed again only once it is created.
-                assert self._did(self.admin, "PUT", f"/rooms/{room.name}", Create=True)
             self._learn_readers(room, is_private=room.members is None)
 
     def _learn_readers(self, room, is_private):

@@ -102,6 +102,20 @@ def setting_a_password(team):
     return login(team.worker, "yan", NEW_PASSWORD)
 
 
+@story(sign="known_password")
+def keeping_a_first_password(team):
+    must(team, "POST", "/users", team.zoe, {"User": "other", "Password": PASSWORD})
+    must(team, "PUT", "/rooms/den/members/other", team.bob)
+    return login(team.worker, "other")
+
+
+@story(sign="bot")
+def keeping_the_token_of_a_new_bot(team):
+    token = must(team, "POST", "/team/bots", team.zoe, {"Name": "other"})["Token"]
+    must(team, "PUT", "/rooms/den/members/other", team.bob)
+    return token
+
+
 @story("POST /users/{user}/reset-link", sign="reset", also_direct=True)
 def using_a_reset_link(team):
     return by_link(team, must(team, "POST", "/users/yan/reset-link", team.zoe, {})["URL"].rpartition("/")[2])

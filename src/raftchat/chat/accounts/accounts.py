@@ -245,6 +245,20 @@ class AccountDisabled(NamedTuple):
     account: int
 
 
+class AccountLocked(NamedTuple):
+    """An event: an account that was enabled until now was disabled or deleted."""
+
+    account: int
+    entry: Entry
+
+
+class OwnPasswordChanged(NamedTuple):
+    """An event."""
+
+    account: int
+    entry: Entry
+
+
 class AccountEnabled(NamedTuple):
     """An event."""
 
@@ -458,7 +472,7 @@ class Accounts(Part):
         if requesting.refusals:
             return requesting.refusals[0]
         admins = self.admins
-        refusal = self.apply(entry, given)
+        refusal = self.lock(state, entry, given) if isinstance(given, Disable | Delete) else self.apply(entry, given)
         if isinstance(given, Register | SetRole) and refusal is None:
             state.tell(RoleSet(account, given.until_ms))
         if self.admins < admins:
@@ -475,6 +489,8 @@ class Accounts(Part):
             state.tell(SessionsRevoked(given.account))
         if isinstance(given, Delete) and refusal is None:
             state.tell(AccountDeleted(given.account, entry.index, by_import=given.address == IMPORT_ADDRESS))
+        if isinstance(given, SetPassword) and given.by is None and refusal is None:
+            state.tell(OwnPasswordChanged(account, entry))
         if given.by is not None and refusal is None:
             if type(given) in _MEANS and not (isinstance(given, SetRole) and given.role is not Role.ADMIN):
                 state.tell(Granted(account, _MEANS[type(given)], given.by, entry, given.session))
@@ -500,6 +516,13 @@ class Accounts(Part):
             self._audit.append(record)
         if refusal is None and isinstance(given, Register | Disable | Enable | Delete | SetRole):
             self._journal.note(AccountChanged())
+        return refusal
+
+    def lock(self, state: ChatState, entry: Entry, given: Disable | Delete) -> str | None:
+        """Like `apply`, but it tells `AccountLocked`."""
+        was_enabled = given.account in self._by_id and not self._by_id[given.account].disabled
+        if (refusal := self.apply(entry, given)) is None and was_enabled:
+            state.tell(AccountLocked(given.account, entry))
         return refusal
 
     def may_administer(self, by: int) -> bool:

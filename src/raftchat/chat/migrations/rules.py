@@ -105,6 +105,8 @@ OWN_HOOKS_AUDITED = Rule(7)
 """The audit log records what people do with their own hooks."""
 OPENING_DROPS_OWNERS_POLICY = Rule(7)
 """A room that becomes public loses the retention policy that its owner has set."""
+OPENED_ROOMS_STAY = Rule(7)
+"""A private room that becomes public stays listed, although it has no messages."""
 ANNOUNCERS_CURATE = Rule(7)
 """In a room for announcements, only those who may post set the topic and pins."""
 REPEATED_STATUS_KEEPS_END = Rule(7)

@@ -164,6 +164,11 @@ def _make_creators_owners(state: ChatState, raised: LevelRaised) -> None:
     rights.creators, rights.switches = {}, rights.switches._replace(rooms=False)
 
 
+def _note_older_ways_in(state: ChatState, raised: LevelRaised) -> None:
+    state.known_passwords.read_from_grantors(state)
+    state.signs.note_all(state, raised.entry)
+
+
 def _tell_of_upgrade(state: ChatState, raised: LevelRaised) -> None:
     # A new cluster goes from the first level to the newest in one step.
     if raised.before > FIRST:
@@ -184,6 +189,7 @@ _STEPS: list[tuple[int, Callable[[ChatState, LevelRaised], None]]] = [
     (rules.CLOSED_BY_DEFAULT.since_level, _close_team_unless_opened),
     (rules.FILE_TEXTS.since_level, _read_older_files),
     (rules.OWNERS_OF_PUBLIC_ROOMS.since_level, _make_creators_owners),
+    (rules.LINES.since_level, _note_older_ways_in),
     (7, _tell_of_upgrade),
 ]
 """Each with the level that brings it. One entry can pass several levels, so the order of released steps must stay."""

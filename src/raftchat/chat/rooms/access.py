@@ -35,7 +35,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, elements, in_order
-from raftchat.chat.migrations import old_limits
+from raftchat.chat.migrations import old_limits, rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access_commands import (
     KIND_ACCESS,
@@ -194,7 +194,7 @@ class Access(Part):
         else:
             if was_public:
                 state.lines.add(state, key, entry, LineKind.MADE_PRIVATE, by, as_admin=as_admin)
-            state.signs.note_tokens(state, key, entry, members)
+            state.signs.note_ways_in(state, key, entry, members)
             for hook in state.hooks.of_room(key):
                 if hook.by in members:  # The hooks of those who are no members are about to be removed.
                     state.signs.note_hook(state, entry, hook)
@@ -228,7 +228,7 @@ class Access(Part):
         ):
             refusal = "owner_only" if self.role(key, by) is not None else "room_not_found"
         elif isinstance(given, OpenToAll):
-            refusal = "room_not_empty" if state.notes.get(key) else self._open(state, entry, room)
+            refusal = "room_not_empty" if state.notes.get(key) else self._open(state, entry, room, by)
         elif isinstance(given, SetMember):
             refusal = self._set_member(key, time_ms, target, given.role, accounts)
         elif isinstance(given, RemoveMember):
@@ -282,10 +282,15 @@ class Access(Part):
         members = self._members + new_members
         return old_limits.why_no_space_for_members(len(self.rooms), members, is_new_room=key not in self.rooms)
 
-    def _open(self, state: ChatState, entry: Entry, room: Room | None) -> str | None:
+    def _open(self, state: ChatState, entry: Entry, room: Room | None, by: int) -> str | None:
         if room is not None and room.count:
             return "room_not_empty"
-        key = entry.key
+        key, people = entry.key, sorted(self.rooms[entry.key].members)
+        # Opening the name of a removed room only frees it.
+        stays = people and rules.OPENED_ROOMS_STAY.holds(state)
+        if stays and (refusal := state.my_rooms.list_opened(state, entry, people)):
+            return refusal
+        state.signs.note_loss(state, key, entry, by)  # A public room can be removed without a word to anybody.
         state.owners.keep(state, key, state.owners_of(key), entry.time_ms)
         members = self._forget(key)
         self._journal.note(AccessChanged(key, members))

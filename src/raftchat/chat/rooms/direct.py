@@ -109,7 +109,7 @@ class Directs(Part):
         was_open = existing is not None and not state.access.is_vacant(existing)
         refusal = self._open(entry, state.accounts, state.access, name_in_use=state.is_listed(key))
         if refusal is None and not was_open:
-            state.signs.note_tokens(state, existing or key, entry, people)
+            state.signs.note_ways_in(state, existing or key, entry, people)
         if refusal is None and key in self.people:
             # Somebody may have joined the unused name, for a post that never came.
             state.tell(ReadersChanged(key, state.access.rooms[key].members, was_private, entry.index))

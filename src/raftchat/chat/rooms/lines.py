@@ -33,8 +33,10 @@ if TYPE_CHECKING:
 KIND_LINE = 164
 EVERYBODY = 0
 """In place of an account, for a line that concerns all accounts."""
-_IMPORTED = 256
-"""An imported line's slot is this plus its entry's index. Any other's is its kind."""
+NEWS_MS = 30 * 86_400_000
+"""For this long, a line may be news to those who can read it."""
+_KINDS_MAX = 256
+"""An imported line's slot is this plus its entry's index. Any other's is its kind, plus perhaps this times its `by`."""
 
 
 class LineKind(IntEnum):
@@ -69,6 +71,10 @@ class LineKind(IntEnum):
     """`by` has given the bot new tokens, or other URLs for its events."""
     MAIL_SERVER = 17
     """`by` has chosen the server that gets the mails with the texts of missed messages."""
+    KNOWN_PASSWORD = 18
+    """The people have a password that `by` chose, or a token or passkey from its time."""
+    ROOM_LOST = 19
+    """The account can no longer read the lines of a room to which `by` has recently given a way in."""
 
 
 class Line(NamedTuple):
@@ -156,13 +162,17 @@ class Lines(TablePart):
         message: int = 0,
         count: int = 0,
         at: int = 0,
+        is_per_actor: bool = False,
     ) -> None:
         """Write a line while `entry` is applied. `by`: as `By.account`. `at`: its ID, if that is not the entry's index.
 
         A line of the same ID and kind is replaced, but keeps its people. So a job can count on in one line.
+        `is_per_actor`: only if it is also of the same `by`.
         """
         if rules.LINES.holds(state):
-            line = Line(at or entry.index, kind, entry.time_ms, max(by, 0), as_admin, target, message, count, kind)
+            by = max(by, 0)
+            slot = kind + _KINDS_MAX * by * is_per_actor
+            line = Line(at or entry.index, kind, entry.time_ms, by, as_admin, target, message, count, slot)
             self._write(key, line, people, entry.index)
 
     @command(KIND_LINE, since_level=7, may_change_rights=False)
@@ -174,7 +184,7 @@ class Lines(TablePart):
             return "account_not_found"
         target = key if state.is_listed(key := given.target.encode()) else b""
         what = given.what, min(given.time_ms, TIME_MAX_MS), given.by, given.as_admin
-        line = Line(min(given.at, entry.index), *what, target, given.message, given.count, _IMPORTED + entry.index)
+        line = Line(min(given.at, entry.index), *what, target, given.message, given.count, _KINDS_MAX + entry.index)
         self._write(entry.key or account_key(given.account), line, given.people, entry.index)
         return None
 

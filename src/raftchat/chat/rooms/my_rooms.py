@@ -233,6 +233,18 @@ class MyRooms(TablePart, RecordRows):
             state.tell(Joined(key, session[0], entry))
         return None
 
+    def list_opened(self, state: ChatState, entry: Entry, people: Iterable[int]) -> str | None:
+        """Let an empty private room count as created as it becomes public, with its members. Returns why not."""
+        if not self._may_create(state, entry.key):
+            return "too_many_rooms"
+        self._appear(entry.key, entry.index)
+        self.keep_listed(entry.key, entry.time_ms)
+        self._journal.note(RecordChanged(entry.key, None))
+        for account in people:
+            if account not in state.externals.rooms:
+                self.apply(entry.index, Mark(account, 0, entry.key.decode(), joined=True), 0)
+        return None
+
     def _may_create(self, state: ChatState, key: bytes) -> bool:
         """Retention never takes a created room off the list, so `MaxRooms` has to hold when it is created."""
         created, rooms, policy = self.created, state.rooms, state.policies.cluster
@@ -300,7 +312,7 @@ class MyRooms(TablePart, RecordRows):
     def _follow_readers(self, state: ChatState, changed: ReadersChanged) -> None:
         if changed.members is not None:
             self._forget_room(changed.key, changed.members)
-        elif changed.was_private and changed.key in state.rooms:
+        elif changed.was_private and state.is_listed(changed.key):
             self._appear(changed.key, changed.entry_index)
         elif changed.was_private:
             self._forget_room(changed.key)

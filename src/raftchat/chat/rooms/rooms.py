@@ -216,6 +216,7 @@ class Rooms(Part, dict[bytes, Room]):
     def _apply_removal(self, state: ChatState, entry: Entry) -> None:
         key, if_last_id = entry.key, parse_remove(entry.key, entry.value)
         if if_last_id is None:
+            state.signs.note_loss(state, key, entry, by=0)
             self.remove(state, key)
             return
         if key in self and self[key].last_id == if_last_id:

@@ -6,7 +6,7 @@ gone, and one among the account's own. Its owner also gets a security alert, but
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from raftchat.chat.accounts.account_commands import IMPORT_ADDRESS, LOCAL_ADMIN
@@ -20,7 +20,7 @@ from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, on
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.chat.rooms.lines import LineKind, account_key
+from raftchat.chat.rooms.lines import NEWS_MS, LineKind, account_key
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -33,6 +33,7 @@ _OF_MEANS = {
     Means.PASSWORD: LineKind.PASSWORD,
     Means.RESET_LINK: LineKind.RESET,
 }
+_LETTING_IN = {LineKind.ENTERED, LineKind.ADDED, LineKind.INVITED, LineKind.KNOWN_PASSWORD, *_OF_MEANS.values()}
 _ALERTS = {Means.TOKEN: Alert.TOKEN_MADE, Means.PASSWORD: Alert.PASSWORD_SET}
 
 
@@ -82,20 +83,60 @@ class Signs(Part):
             kind = LineKind.ADDED if is_in else LineKind.REMOVED
             state.lines.add(state, key, entry, kind, by, others, as_admin=as_admin)
         if is_in:
-            self.note_tokens(state, key, entry, people)
+            self.note_ways_in(state, key, entry, people)
+        else:
+            self.note_loss(state, key, entry, by, people)
 
     def note_hook(self, state: ChatState, entry: Entry, hook: Hook) -> None:
         """Note a hook that has come to its room, if it sends a private room's messages away."""
         if hook.url and hook.key in state.access.rooms:
-            state.lines.add(state, hook.key, entry, LineKind.HOOK, hook.by)
+            state.lines.add(state, hook.key, entry, LineKind.HOOK, hook.by, is_per_actor=True)
 
-    def note_tokens(self, state: ChatState, key: bytes, entry: Entry, accounts: Iterable[int]) -> None:
-        """Note the tokens that others have made for these accounts, which have just come into a private room."""
+    def note_ways_in(self, state: ChatState, key: bytes, entry: Entry, accounts: Iterable[int]) -> None:
+        """Note the ways that others already have into these accounts, which have just come into a private room."""
         for account in accounts:
-            for made in state.grantors.of_account(account):
-                token = token_of(state, made) if made.means is Means.TOKEN else None
-                if token and token.expires_ms > entry.time_ms and (token.rooms is None or key in token.rooms):
-                    state.lines.add(state, key, entry, LineKind.TOKEN, made.by, (account,), as_admin=True)
+            for kind, by in _ways_in(state, account, key, entry.time_ms):
+                state.lines.add(state, key, entry, kind, by, (account,), as_admin=True, is_per_actor=True)
+
+    def note_all(self, state: ChatState, entry: Entry) -> None:
+        """Note the ways into private rooms that are older than lines."""
+        for account in sorted(state.accounts.by_id):
+            for key in _rooms_of(state, account):
+                self.note_ways_in(state, key, entry, (account,))
+        for hook in state.hooks.outgoing.values():
+            if not state.trash.holds_public(hook.key):
+                self.note_hook(state, entry, hook)
+
+    def note_loss(self, state: ChatState, key: bytes, entry: Entry, by: int, people: Iterable[int] = ()) -> None:
+        """Note that `by` takes a private room's lines from these accounts, or else from all its members.
+
+        They may not have seen the recent ones. So each gets an own line for every administrator who let somebody in.
+        """
+        let_in: dict[int, set[int]] = {}
+        for line in state.lines.within(key, range(entry.index), reverse=True):
+            if line.time_ms < entry.time_ms - NEWS_MS:
+                break
+            if line.as_admin and line.kind in _LETTING_IN:
+                let_in.setdefault(line.by, set()).update(state.lines.people(key, line) or (line.by,))
+        private = state.access.rooms.get(key)
+        for id in sorted(people or (private.members if private else ())):
+            for admin, accounts in let_in.items():
+                if id not in (by, admin) and accounts != {id} and not state.accounts.by_id[id].is_bot:
+                    lost = LineKind.ROOM_LOST
+                    state.lines.add(state, account_key(id), entry, lost, admin, as_admin=True, is_per_actor=True)
+
+
+def _ways_in(state: ChatState, account: int, key: bytes, time_ms: int) -> Iterator[tuple[LineKind, int]]:
+    """Yield the kind of line and the administrator for each way to read the room as this account."""
+    for made in state.grantors.of_account(account):
+        if made.means is Means.TOKEN:
+            token = token_of(state, made)
+            if token and token.expires_ms > time_ms and (token.rooms is None or key in token.rooms):
+                yield LineKind.TOKEN, made.by
+        elif _OF_MEANS.get(made.means) is LineKind.BOT:
+            yield LineKind.BOT, made.by
+    for by in state.known_passwords.knowers(state, account, time_ms):
+        yield LineKind.KNOWN_PASSWORD, by
 
 
 def _rooms_of(state: ChatState, account: int) -> list[bytes]:

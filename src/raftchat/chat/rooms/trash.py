@@ -143,6 +143,7 @@ class Trash(Part):
         latest_ms = state.time_corrections.latest_ms(entry.time_ms)
         if isinstance(given, TrashRoom):
             if (refusal := self.refusal(state, key)) is None and trashed is None:
+                state.signs.note_loss(state, key, entry, given.by)
                 until_ms = 0 if latest_ms == entry.time_ms else latest_ms + KEPT_MS
                 self.rooms[key] = Trashed(entry.time_ms, given.by, state.access.close(key, entry.time_ms), until_ms)
             return refusal

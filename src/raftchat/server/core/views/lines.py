@@ -8,13 +8,11 @@ from functools import partial
 from itertools import islice
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.rooms.lines import EVERYBODY, Line, LineKind, account_key
+from raftchat.chat.rooms.lines import EVERYBODY, NEWS_MS, Line, LineKind, account_key
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.services.services import Services
 
-NEWS_MS = 30 * 86_400_000
-"""A line from before a login is news to it for this long."""
 _NEWS_MAX = 20
 _NAME = {"type": "string"}
 

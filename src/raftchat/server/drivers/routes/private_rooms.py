@@ -280,7 +280,10 @@ async def _put_room_member(services: Services, request: Request) -> Response:
 async def _set_role_in_public(services: Services, request: Request, key: bytes, role: RoomRole | None) -> Response:
     session, state = session_of(request.scope), services.replica.state
     if role is None:  # Without a role, the caller has mistaken the room for a private one.
-        raise Problem("room_not_found", 'This room is public, so it has no members. "Role":"owner" names an owner.')
+        raise Problem(
+            "room_not_found",
+            'This room is public, so it has no members. Use PUT /rooms/{room}/people/{user}, or "Role":"owner".',
+        )
     by = (await room_manager(services, caller_of(request.scope), key)).by
     if (account := state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
         raise Problem("account_not_found")

@@ -3,10 +3,12 @@
 import pytest
 from websockets.sync.client import connect
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room
 from tests.support.rest import bearer
-from tests.support.server.company import company, new_company
+from tests.support.server.company import Company, company, new_company
 from tests.support.server.people import PASSWORD
+from tests.support.server.sign_on import opened
 from tests.support.server.sockets import frames
 
 __all__ = ["company", "new_company"]
@@ -15,11 +17,22 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture
 def team(company):
-    """bob owns the private room den, and cat is a member."""
+    """bob owns the private room den, and cat is a member. Both have replaced the passwords that ada chose."""
     company.cat = company.account("cat", company.ada)
+    for token in (company.bob, company.cat):
+        change_password(company, token)
     company.must("PUT", "/rooms/den", company.bob, {"Private": True})
     company.must("PUT", "/rooms/den/members/cat", company.bob)
     return company
+
+
+def change_password(team, token):
+    team.must("PUT", "/me/password", token, {"Password": PASSWORD, "NewPassword": PASSWORD})
+
+
+def direct_lines(team, user):
+    """The lines of a new direct room of bob and this user."""
+    return told(team, team.bob, f"/rooms/{team.must('POST', '/direct', team.bob, {'Users': [user]})['Name']}/lines")
 
 
 def told(team, token, path="/rooms/den/lines"):
@@ -55,7 +68,7 @@ def test_the_owner_is_told_of_an_entering_administrator_also_if_the_room_is_then
     assert not team.alerts(team.cat)
     team.must("DELETE", "/rooms/den", team.ada)
     team.must("PUT", "/rooms/den", team.bob, {"Private": True})
-    entered = team.must("GET", "/me/lines", team.bob)[0]
+    _, entered, _ = team.must("GET", "/me/lines", team.bob)
     assert (entered["Kind"], entered["By"], entered.get("Target"), told(team, team.bob)) == ("entered", "ada", None, [])
 
 
@@ -100,6 +113,75 @@ def test_a_token_leaves_a_line_in_each_room_that_it_reads_also_in_later_ones(tea
     assert told(team, team.bob)[1:] == told(team, team.bob, f"/rooms/{direct}/lines") == ["token ada ! cat"]
     assert told(team, team.cat, "/me/lines") == ["password ada !", "token ada !", "token ada !"]
     assert ["ada made an API token" in text for text in team.alerts(team.cat)] == [True, True]
+
+
+def test_a_password_that_an_administrator_chose_leaves_one_line_in_each_later_room_until_it_is_changed(team):
+    dan = team.account("dan", team.ada)
+    team.must("PUT", "/rooms/den/members/dan", team.bob)
+    team.login("dan")
+    assert told(team, team.bob)[1:] == ["added bob dan", "known_password ada ! dan"]
+    change_password(team, dan)
+    assert direct_lines(team, "dan") == []
+    team.must("PUT", "/users/cat/password", team.ada, {"Password": PASSWORD})
+    assert direct_lines(team, "cat") == ["known_password ada ! cat"]
+
+
+@pytest.mark.parametrize("kept", ["token", "passkey"])
+def test_a_way_in_that_was_made_with_an_administrators_password_outlasts_its_change_and_leaves_a_line(team, kept):
+    dan = team.account("dan", team.ada)
+    id = team.must("POST", "/me/tokens", dan, {})["ID"] if kept == "token" else team.add_passkey(dan).added["ID"]
+    change_password(team, dan)
+    team.must("POST", "/me/tokens", dan, {})
+    team.must("PUT", "/rooms/den/members/dan", team.bob)
+    assert told(team, team.bob)[-1] == "known_password ada ! dan"
+    team.must("DELETE", f"/team/grants/{kept}-{id}", team.ada)
+    assert direct_lines(team, "dan") == []
+
+
+def test_a_room_names_each_administrator_who_had_a_way_in_before_also_a_deleted_one(team):
+    ida = team.account("ida", team.ada, Role="admin")
+    for admin, user in ((team.ada, "dan"), (ida, "eve")):
+        team.account(user, admin)
+    team.must("POST", "/team/bots", team.ada, {"Name": "bot"})
+    team.must("DELETE", "/users/ida", team.ada)
+    team.must("POST", "/rooms/den/people", team.bob, {"Users": ["dan", "eve", "bot"]})
+    assert set(told(team, team.bob)[2:]) == {"known_password ada ! dan", "known_password None ! eve", "bot ada ! bot"}
+
+
+def test_the_upgrade_leaves_lines_for_the_ways_in_that_were_there_before(tmp_path):
+    with opened(tmp_path, level=6) as office:
+        team = Company(office)
+        change_password(team, team.account("cat", team.ada))
+        team.must("PUT", "/rooms/den", team.bob, {"Private": True})
+        team.must("PUT", "/rooms/den/members/cat", team.bob)
+        team.must("POST", "/users/cat/tokens", team.ada, {})
+        office.commit(raise_level(7))
+        assert told(team, team.bob) == ["token ada ! cat", "known_password ada ! bob"]
+
+
+@pytest.mark.parametrize(
+    "act",
+    [
+        ("DELETE", "/rooms/den"),
+        ("POST", "/rooms/den/trash"),
+        ("DELETE", "/rooms/den/members/cat"),
+        ("PUT", "/rooms/den", {"Private": False}),
+    ],
+)
+def test_whoever_loses_a_room_with_an_administrators_recent_line_gets_an_own_line(team, act):
+    method, path, *body = act
+    team.must("POST", "/users/bob/tokens", team.ada, {})
+    team.must(method, path, team.ada, *body)
+    assert told(team, team.cat, "/me/lines")[1:] == ["room_lost ada !"]
+
+
+def test_losing_a_room_leaves_no_own_line_if_its_lines_are_old_or_only_about_the_loser(team):
+    team.must("POST", "/users/bob/tokens", team.ada, {})
+    team.office.wait(31 * 86_400)
+    ada, dan = team.login("ada"), team.account("dan", team.login("ada"))
+    for method, user in (("DELETE", "cat"), ("PUT", "dan"), ("DELETE", "dan")):
+        team.must(method, f"/rooms/den/members/{user}", ada)
+    assert [told(team, each, "/me/lines") for each in (team.login("cat"), dan)] == [["password ada !"]] * 2
 
 
 def test_reset_link_is_announced_to_every_login_except_the_one_that_used_it(team):

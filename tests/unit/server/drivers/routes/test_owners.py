@@ -123,6 +123,16 @@ def test_owner_adds_and_removes_an_external_person_only_in_their_own_room(club):
     assert outcome(club.ask("DELETE", "/rooms/chess/people/cat", club.bob)) == OK
     assert club.ask("GET", "/rooms", club.cat).json() == []
     assert set_role(club, club.bob, "cat", "member") == "not_a_member"
+    assert "PUT /rooms/{room}/people/{user}" in club.ask("PUT", "/rooms/chess/members/cat", club.bob).json()["detail"]
+
+
+def test_empty_private_room_that_is_made_public_stays_listed_with_its_people(club):
+    club.put(club.bob)
+    club.let_in("cat", token=club.bob)
+    club.put(club.bob, private=False).raise_for_status()
+    assert (club.ask("GET", "/rooms", club.ada).json(), club.owners("vault")) == (["chess", "vault"], ["bob"])
+    assert [each["Joined"] for each in club.ask("GET", "/me/rooms?prefix=vault", club.cat).json()] == [True]
+    assert club.post(club.cat).is_success
 
 
 def test_owner_invites_an_external_person_to_their_own_room_if_members_may_invite(club):
