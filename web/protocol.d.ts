@@ -1073,6 +1073,7 @@ export type HeartbeatFrame = {
 export type HeldInRoom = {
   RoomName: string;
   Private: boolean;
+  InTrash: boolean;
   Owner: boolean;
   Hooks: number;
   Reminders: number;
@@ -1525,6 +1526,7 @@ export type Merged = {
   PeopleLeft: number;
   Hooks: number;
   HooksLeft: number;
+  HooksRefused: number;
   TokensLeft: number;
   ScheduledLeft: number;
 };

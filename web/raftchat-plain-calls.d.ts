@@ -474,14 +474,14 @@ export class PlainCalls {
   }): Promise<api.Answers["GET"]["rooms/{}/commands"]>;
 
   /**
-   * Confirm a grant that a reset has suspended. `POST /team/grants/{id}/confirm`
+   * Confirm a suspended grant. `POST /team/grants/{id}/confirm`
    *
    * It then works again. An API token may not do this. Members confirm their own hooks, passkeys, mail address and
    * sign-on, and administrators any grant.
    */
   confirmGrant(id: string): Promise<api.Answers["POST"]["team/grants/{}/confirm"]>;
   /**
-   * Confirm a grant that a reset has suspended. `POST /team/grants/{id}/confirm`
+   * Confirm a suspended grant. `POST /team/grants/{id}/confirm`
    *
    * It then works again. An API token may not do this. Members confirm their own hooks, passkeys, mail address and
    * sign-on, and administrators any grant.
@@ -1179,7 +1179,8 @@ export class PlainCalls {
    * For administrators. An API token may not do this. Call it before disabling the account, so that its hooks miss
    * no post. Nobody is added to a private room: what is in a room where the successor cannot read or post goes to
    * another owner, or else to the private room's longest-standing member. Whoever gets something is told. Hooks
-   * keep their URLs and secrets. After a failure, repeat the request to hand over the rest.
+   * keep their URLs and secrets, so an outgoing one is stopped until somebody retries it. After a failure, repeat
+   * the request to hand over the rest.
    */
   handOver(user: string, to: string): Promise<api.Answers["POST"]["users/{}/handover"]>;
   /**
@@ -1188,7 +1189,8 @@ export class PlainCalls {
    * For administrators. An API token may not do this. Call it before disabling the account, so that its hooks miss
    * no post. Nobody is added to a private room: what is in a room where the successor cannot read or post goes to
    * another owner, or else to the private room's longest-standing member. Whoever gets something is told. Hooks
-   * keep their URLs and secrets. After a failure, repeat the request to hand over the rest.
+   * keep their URLs and secrets, so an outgoing one is stopped until somebody retries it. After a failure, repeat
+   * the request to hand over the rest.
    */
   handOver(options: {
     /** The account's name, in any case. */
@@ -1209,8 +1211,8 @@ export class PlainCalls {
    * What an account alone looks after: rooms, groups, hooks, reminders and open tasks. `GET
    * /users/{user}/holdings`
    *
-   * For administrators. It leaves out private reminders, scheduled messages, rooms in the trash, the tasks and
-   * reminders of direct rooms, and hooks that a reset has suspended. None of these is handed over.
+   * For administrators. It leaves out private reminders, scheduled messages, the tasks and reminders of direct
+   * rooms, and hooks that a reset has suspended. None of these is handed over.
    */
   holdings(user: string, options?: {
     /** A successor, to see who would get what. */
@@ -1220,8 +1222,8 @@ export class PlainCalls {
    * What an account alone looks after: rooms, groups, hooks, reminders and open tasks. `GET
    * /users/{user}/holdings`
    *
-   * For administrators. It leaves out private reminders, scheduled messages, rooms in the trash, the tasks and
-   * reminders of direct rooms, and hooks that a reset has suspended. None of these is handed over.
+   * For administrators. It leaves out private reminders, scheduled messages, the tasks and reminders of direct
+   * rooms, and hooks that a reset has suspended. None of these is handed over.
    */
   holdings(options: {
     /** The account's name, in any case. */
@@ -1399,7 +1401,8 @@ export class PlainCalls {
    *
    * For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots join
    * the other room, with their stars and sections. Its hooks move, and so does its place among the default rooms.
-   * It keeps its messages, name and titles, and is archived with a line that leads on. If more people would read
+   * Its invites follow as far as their creators may grant that, and to a private room only from a private one. It
+   * keeps its messages, name and titles, and is archived with a line that leads on. If more people would read
    * something private, it needs `ShowToMore` (409 `merge_shows_more`). After an interruption, repeat the request.
    */
   mergeRoom(room: string, into: string, options?: {
@@ -1413,7 +1416,8 @@ export class PlainCalls {
    *
    * For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots join
    * the other room, with their stars and sections. Its hooks move, and so does its place among the default rooms.
-   * It keeps its messages, name and titles, and is archived with a line that leads on. If more people would read
+   * Its invites follow as far as their creators may grant that, and to a private room only from a private one. It
+   * keeps its messages, name and titles, and is archived with a line that leads on. If more people would read
    * something private, it needs `ShowToMore` (409 `merge_shows_more`). After an interruption, repeat the request.
    */
   mergeRoom(options: {
@@ -1472,7 +1476,8 @@ export class PlainCalls {
   /**
    * Move a message with its replies to another room or thread. `POST /rooms/{room}/messages/{id}/move`
    *
-   * For its author, the room's owners and administrators, if they can read it and may write at the target. Nothing
+   * For its author, the room's owners and administrators, if they can read it and may write at the target. As its
+   * author alone, you take other people's replies only to a room that they can read and you do not own. Nothing
    * moves into or out of a direct room. Each message gets a new ID and `Moved`, and keeps its author, files,
    * reactions, pin, saved marks and followers. Nobody is notified, and no hook or bot is called. A later reply to
    * an old ID is posted at the new place. Repeating the request is safe. It counts for `--post-rate`.
@@ -1490,7 +1495,8 @@ export class PlainCalls {
   /**
    * Move a message with its replies to another room or thread. `POST /rooms/{room}/messages/{id}/move`
    *
-   * For its author, the room's owners and administrators, if they can read it and may write at the target. Nothing
+   * For its author, the room's owners and administrators, if they can read it and may write at the target. As its
+   * author alone, you take other people's replies only to a room that they can read and you do not own. Nothing
    * moves into or out of a direct room. Each message gets a new ID and `Moved`, and keeps its author, files,
    * reactions, pin, saved marks and followers. Nobody is notified, and no hook or bot is called. A later reply to
    * an old ID is posted at the new place. Repeating the request is safe. It counts for `--post-rate`.

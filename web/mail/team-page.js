@@ -120,7 +120,7 @@ export class MailPage {
     const settingsLink = (/** @type {unknown} */ content) => html`<a href="#//notifications">${content}</a>`;
     return html`
       ${!On && html`<p class="status-line bad" id="mail-off">${Suspended
-        ? t("A password reset suspended mail, because an intruder may have set it up. Check the settings below before you turn it on. Mails wait until then.")
+        ? t("Mail is suspended, because whoever set it up has left or had their password reset. Check the settings below before you turn it on. Mails wait until then.")
         : t("Mail is off. Restoring a backup also turns it off.")}</p>`}
       ${NeedsPassword && html`<p class="status-line bad" id="mail-needs-password">${t("Enter the mail server's password again. Backups do not have it.")}</p>`}
       ${FailedAt && html`<p class="status-line bad" id="mail-error">

@@ -5,7 +5,6 @@ import { untilText } from "../ui/external.js";
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { foresee, showGrants } from "../people/grants.js";
-import { deleting } from "../people/leaver.js";
 import { renamePerson, renamingText } from "../people/rename.js";
 import { slots } from "../slots.js";
 import { allUsers } from "../state/lookups.js";
@@ -67,15 +66,6 @@ const actions = (chat, user) => ({
     explain: t("They will be able to log in again."),
     call: () => chat.enableUser(user),
     done: t("{user} is enabled.", { user }),
-  },
-  remove: {
-    change: "delete",
-    yes: t("Delete account"),
-    question: t("Delete the account of {user}?", { user }),
-    explain: t("This cannot be undone. Their messages stay, but private rooms with no other member are deleted. Anyone can then take the name."),
-    danger: true,
-    prepare: () => deleting(chat, user, () => chat.deleteUser(user, { deleteRooms: true })),
-    done: t("The account of {user} was deleted.", { user }),
   },
 });
 
@@ -236,7 +226,7 @@ export class UsersPage {
   }
 
   async #change(action, user) {
-    const { question, call, done, change, more, ...options } = { ...action, ...(await action.prepare?.()) };
+    const { question, call, done, change, more, ...options } = action;
     const grants = change && (await foresee(this.#app, user, change));
     const answer = await this.#app.ask(question, { ...options, more: [grants?.notice, more] });
     if (answer && (await this.#form.run(() => call(answer).then(() => this.#load()), done))) await grants?.after();
@@ -254,8 +244,8 @@ export class UsersPage {
 
   #menu(user) {
     const { User, Role, Disabled, Bot } = user;
-    const { promote, demote, admit, password, enable, remove } = actions(this.#app.chat, User);
-    const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action, User) });
+    const { promote, demote, admit, password, enable } = actions(this.#app.chat, User);
+    const item = (action) => ({ label: action.yes, run: () => this.#change(action, User) });
     const rename = { label: t("Rename"), run: async () => (await renamePerson(this.#app, User)) && this.#load() };
     const handover = Disabled
       ? { label: t("Hand over"), run: () => this.#handOver("handOverFrom", User, t("What {user} looked after was handed over.", { user: User })) }
@@ -285,7 +275,7 @@ export class UsersPage {
       Role !== "admin" && access,
       ...changes.map(item),
       handover,
-      item(remove),
+      { label: t("Delete account"), danger: true, run: () => this.#handOver("deletePerson", User, t("The account of {user} was deleted.", { user: User })) },
     ];
   }
 

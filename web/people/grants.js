@@ -1,6 +1,7 @@
 // What an account made that gives access. A change of the account names what it stops, and then shows what is left.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { people } from "../state/people.js";
 import { language, sentences, t, tn, tx } from "../text/i18n.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
@@ -11,6 +12,7 @@ import { html, keyed } from "../ui/render.js";
 
 const ABOUT = t("Revoke anything that an intruder or a former member could still use. For a bot that you still need, create new tokens instead, and check its request URLs.");
 const ABOUT_SUSPENDED = t("A password reset suspended these, because an intruder could have set them up. Confirm the ones that you recognize, and revoke the others.");
+const ABOUT_LEFT = t("These are suspended, because whoever set them up has left and may have kept their secrets. Confirm the ones that you trust, and revoke the others.");
 const UNSUSPENDED = t("An intruder may still get in: a password reset suspends nothing until all servers are upgraded.");
 const UNLISTED = t("The tokens and invites that this account created could not be listed, and may still work.");
 const REVOKED = new Map([
@@ -32,7 +34,7 @@ export const lossView = (title, lines) => lines.length > 0 && html`<div class="l
 export async function foresee(app, user, change, title = /* Translators: A list of tokens and links that will stop working follows. */ t("This also stops:")) {
   /** @type {Grant[] | null} The change must work even if they cannot be listed. */
   const before = await app.chat.grants({ user, language }).catch(() => null);
-  // leaver.js and the dialog of a handover list the hooks.
+  // The dialog of a handover lists the hooks.
   const stopped = before?.filter(({ Kind, StoppedBy }) => (Kind !== "hook" || change === "reset") && StoppedBy.includes(change));
   const described = (/** @type {boolean} */ suspends) =>
     (stopped ?? []).filter((each) => suspends === (change === "reset" && Boolean(each.SuspendedByReset))).map((each) => each.Description);
@@ -51,13 +53,15 @@ let dialog;
  * @param {App} app @param {string} [user] Missing: one's own. @param {Grant[]} before The list before the change.
  */
 export async function showGrants(app, user, change = "", before = []) {
-  // A deleted account has no list any more.
-  const listing = change === "delete" ? Promise.resolve([]) : app.chat.grants({ user, language });
+  // A deleted account has no list any more. What it set up for the team is in that of every administrator.
+  const wasListed = (/** @type {Grant[]} */ own) => own.filter(({ ID }) => before.some((each) => each.ID === ID));
+  const listing = change === "delete" ? app.chat.grants({ language }).then(wasListed) : app.chat.grants({ user, language });
   /** @type {Grant[]} */
   const now = await (change ? listing.catch(() => []) : listing);
   const all = new Map(now.map((grant) => [grant.ID, grant]));
   for (const grant of before) if (!all.has(grant.ID)) all.set(grant.ID, grant);
-  const left = [...all.values()].filter(({ StoppedBy }) => !(/** @type {string[]} */ (StoppedBy).includes(change)));
+  const isLeaving = ["disable", "delete"].includes(change);
+  const left = [...all.values()].filter(({ StoppedBy, Suspended }) => (isLeaving && Suspended) || !(/** @type {string[]} */ (StoppedBy).includes(change)));
   if (!change || left.length) (dialog ??= new GrantsDialog(app)).show(user, left, change);
 }
 
@@ -132,7 +136,7 @@ class GrantsDialog {
 
   /** @param {Grant[]} grants */
   #suspendedView(grants) {
-    return html`<p class="help" id="grants-about">${ABOUT_SUSPENDED}</p>
+    return html`<p class="help" id="grants-about">${this.#change === "delete" || this.#change === "disable" || people.get(this.#user)?.Disabled ? ABOUT_LEFT : ABOUT_SUSPENDED}</p>
       <ul class="entries sessions" id="grants-suspended">${this.#rows(grants)}</ul>
       ${grants.length > 1 && html`<div class="buttons">
         <button id="grants-confirm" type="button" @click=${() => this.#confirm(grants)}>${t("Confirm all")}</button>

@@ -7,6 +7,7 @@ import shlex
 from collections.abc import Iterator
 from typing import Any
 
+from raftchat.chat.accounts.grant_kinds import PERSONAL_KINDS
 from raftchat.cli import api, output
 
 Grants = list[dict[str, Any]]
@@ -47,9 +48,13 @@ def reported(
     if without_passkeys:  # The block has removed them, which the change alone would not.
         grants = [grant for grant in grants if grant["Kind"] != "passkey"]
     stopped = [grant for grant in grants if change in grant["StoppedBy"]]
-    suspended = [grant for grant in stopped if change == "reset" and grant.get("SuspendedByReset")]
+    suspendable = [grant for grant in stopped if grant.get("SuspendedByReset")]
+    suspended = [grant for grant in suspendable if change == "reset" or grant["Kind"] not in PERSONAL_KINDS]
     _show(heading, [grant for grant in stopped if grant not in suspended])
-    if suspended:
+    if suspended and change != "reset":
+        _show("Suspended, since the leaver may have kept these:", [g | {"Suspended": False} for g in suspended])
+        output.echo("If you trust one, or after you have replaced its secret: raft-chat user confirm ID", err=True)
+    elif suspended:
         _show(
             "The reset suspends these, until their owner confirms them:", [g | {"Suspended": False} for g in suspended]
         )

@@ -311,11 +311,11 @@ def revoke(url: str, ids: tuple[str, ...]) -> None:
     _change_grants(url, ids, "DELETE", "", lambda id: _REVOKED.get(id.rpartition("-")[0], "revoked."))
 
 
-@user.command(epilog=example("raft-chat user confirm hook-4711 mail-17"), short_help="Resume what a reset suspended.")
+@user.command(epilog=example("raft-chat user confirm hook-4711 mail-17"), short_help="Resume suspended grants.")
 @api.url_option
 @click.argument("ids", metavar="ID...", nargs=-1, required=True)
 def confirm(url: str, ids: tuple[str, ...]) -> None:
-    """Let grants work again that a reset has suspended. `user grants` lists them.
+    """Let grants work again that a reset or their maker's leaving has suspended. `user grants` lists them.
 
     Confirm only what its owner knows: the rest may be a thief's. An API token may not do this.
     """

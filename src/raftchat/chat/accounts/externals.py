@@ -114,7 +114,7 @@ class Externals(Part):
         if isinstance(given, RoomChange):
             return self._change_room(state, entry, given, account)
         if not account.disabled and account.has_ended(entry.time_ms):
-            accounts.apply(entry, Disable(account.id, by=LOCAL_ADMIN, address=""))
+            accounts.lock(state, entry, Disable(account.id, by=LOCAL_ADMIN, address=""))
             ended = {"Until": time_value(account.until_ms)}
             state.audit.append(state.audit.pop()._replace(what="disable at end of access", values=ended))
             state.tell(AccountDisabled(account.id))

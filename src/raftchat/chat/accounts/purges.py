@@ -96,7 +96,7 @@ class Purges(Part):
         assert isinstance(given, BeginPurge)
         accounts, admins = state.accounts, state.accounts.admins
         disable = Disable(given.account, by=given.by, address=given.address, session=given.session)
-        if (refusal := accounts.apply(entry, disable)) is not None:
+        if (refusal := accounts.lock(state, entry, disable)) is not None:
             return refusal
         if accounts.admins < admins:
             state.tell(AdminLost(entry))

@@ -196,7 +196,7 @@ class SignOn(Part):
         """Disable a linked account until its person signs on again. The last administrator stays enabled."""
         account = state.accounts.by_id[id]
         was_admin = account.is_admin
-        if state.accounts.apply(entry, Disable(id, by=LOCAL_ADMIN, address="")):
+        if state.accounts.lock(state, entry, Disable(id, by=LOCAL_ADMIN, address="")):
             return
         state.audit.append(state.audit.pop()._replace(what=Alert.SUSPENDED.value))
         if was_admin:

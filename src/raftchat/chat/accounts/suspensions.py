@@ -1,4 +1,4 @@
-"""The grants that a reset has suspended, until their owner or an administrator confirms them (kind 124).
+"""The grants that a reset or their maker's leaving has suspended, until somebody confirms them (kind 124).
 
 Nothing tells a thief's passkey, address or hook from the owner's, and ending them would break what the owner needs. A
 suspended passkey still counts as a second factor, so that a reset never weakens an account.
@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec import convert, field
 
 from raftchat.chat.accounts.account_commands import Requester
-from raftchat.chat.accounts.accounts import Account, AccountReset, Means
+from raftchat.chat.accounts.accounts import Account, AccountLocked, AccountReset, Means
 from raftchat.chat.accounts.alerts import Alert, Alerting
 from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, PERSONAL_KINDS, GrantKind
 from raftchat.chat.accounts.grantors import token_of
@@ -53,7 +53,7 @@ class Suspensions(Part):
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
         self.owners: dict[GrantId, int] = {}
-        """The account whose reset suspended each grant. The grant may have ended, and the account may be deleted."""
+        """The account for which each grant was suspended. The grant may have ended, and the account may be deleted."""
 
     def __len__(self) -> int:
         return len(self.owners)
@@ -69,6 +69,11 @@ class Suspensions(Part):
         """Count the account's suspended grants that it may confirm."""
         own = (grant for grant, owner in self.owners.items() if owner == account.id and exists(state, *grant))
         return sum(kind in PERSONAL_KINDS or account.is_admin for kind, _ in own)
+
+    def has_for_team(self, state: ChatState, account: int) -> bool:
+        """Whether something is suspended that the account set up as an administrator."""
+        own = (grant for grant, owner in self.owners.items() if owner == account)
+        return any(kind not in PERSONAL_KINDS and exists(state, kind, id) for kind, id in own)
 
     @command(KIND_SUSPENSION, since_level=rules.RESET_SUSPENDS_GRANTS.since_level)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
@@ -105,15 +110,24 @@ class Suspensions(Part):
         self._prune(state)
         # Somebody who has merely forgotten their password must not stop the team's bots and mail.
         grants = [*_personal(state, reset), *(() if reset.is_self_service else _for_team(state, reset.account))]
-        self.owners.update(dict.fromkeys(grants, reset.account))
+        self._hold(state, reset.entry, reset.account, grants)
+        if grants:
+            state.tell(Alerting(reset.account, Alert.GRANTS_SUSPENDED, reset.entry, ""))
+
+    @on(AccountLocked)
+    def _suspend_of_leaver(self, state: ChatState, locked: AccountLocked) -> None:
+        """A leaver may have kept these tokens, and chose the addresses that get messages."""
+        if rules.RESET_SUSPENDS_GRANTS.holds(state):
+            self._hold(state, locked.entry, locked.account, list(_for_team(state, locked.account)))
+
+    def _hold(self, state: ChatState, entry: Entry, account: int, grants: list[GrantId]) -> None:
+        self.owners.update(dict.fromkeys(grants, account))
         for kind, id in grants:
             if kind is GrantKind.BOT:
                 state.accounts.end_sessions(state.accounts.by_id[id])
             elif kind is GrantKind.MAIL_SERVER:
-                state.mail_settings.switch(state, reset.entry, is_on=False)
+                state.mail_settings.switch(state, entry, is_on=False)
         state.accounts.revision += 1
-        if grants:
-            state.tell(Alerting(reset.account, Alert.GRANTS_SUSPENDED, reset.entry, ""))
 
     @on(AccountDeleted)
     def _forget_ended(self, state: ChatState, deleted: AccountDeleted) -> None:
@@ -179,7 +193,7 @@ def _personal(state: ChatState, reset: AccountReset) -> Iterator[GrantId]:
 
 
 def _for_team(state: ChatState, account: int) -> Iterator[GrantId]:
-    """What the account set up as an administrator, and the reset has not ended."""
+    """What the account set up as an administrator, and has not ended."""
     for made in state.grantors.rows():
         if made.by != account:
             continue

@@ -24,7 +24,15 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
 )
-from raftchat.chat.handover.holdings import groups_held, is_live_reminder, may_inherit, owns_alone
+from raftchat.chat.handover.holdings import (
+    groups_held,
+    is_live_reminder,
+    may_inherit,
+    may_read,
+    members_of,
+    owners_of,
+    owns_alone,
+)
 from raftchat.chat.journal import Journal
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
@@ -113,7 +121,7 @@ class Handovers(Part):
             return "forbidden"
         if given.account not in accounts.by_id:
             return "account_not_found"
-        is_outsider = isinstance(given, HandOverRoom) and not state.may_read(given.heir, entry.key)
+        is_outsider = isinstance(given, HandOverRoom) and not may_read(state, given.heir, entry.key)
         if given.heir == given.account or not may_inherit(state, given.heir) or is_outsider:
             return "successor_unfit"
         got = _pass_room(state, entry, given) if isinstance(given, HandOverRoom) else _pass_groups(state, entry, given)
@@ -171,8 +179,11 @@ def _pass_groups(state: ChatState, entry: Entry, given: HandOver) -> News:
 
 def _pass_room(state: ChatState, entry: Entry, given: HandOverRoom) -> News:
     key, old, heir = entry.key, given.account, given.heir
-    if is_passed_on := owns_alone(state, old, state.owners_of(key)):
-        if key in state.access.rooms:
+    if is_passed_on := owns_alone(state, old, owners_of(state, key)):
+        if in_trash := state.trash.changeable_members(state, key):
+            in_trash[heir] = in_trash[heir]._replace(role=RoomRole.OWNER)
+            in_trash[old] = in_trash[old]._replace(role=RoomRole.MEMBER)
+        elif members_of(state, key) is not None:
             state.access.set_role(key, heir, RoomRole.OWNER)
             state.access.set_role(key, old, RoomRole.MEMBER)
         else:
@@ -188,7 +199,7 @@ def _pass_room(state: ChatState, entry: Entry, given: HandOverRoom) -> News:
     got = News(
         entry.index, (key.decode(),) * is_passed_on, (), (key.decode(),) * hooks, (key.decode(),) * reminders, tasks
     )
-    if got != News(entry.index) and key not in state.access.rooms and state.is_listed(key):
+    if got != News(entry.index) and members_of(state, key) is None and state.is_listed(key):
         state.my_rooms.apply(entry.index, Mark(heir, 0, key.decode(), joined=True), 0)
     return got
 

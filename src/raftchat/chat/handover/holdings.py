@@ -7,12 +7,14 @@ and are left out.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import TYPE_CHECKING
 
 from raftchat.chat.accounts.grant_kinds import GrantKind
+from raftchat.chat.rooms.access import Member
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.tasks.rows import Role
 from raftchat.chat.team.groups import Group
@@ -41,6 +43,25 @@ def may_inherit(state: ChatState, account: int) -> bool:
     return is_full_member(found) and found is not state.health.sender
 
 
+def members_of(state: ChatState, key: bytes) -> Mapping[int, Member] | None:
+    """Return a private room's members, or None for a public room.
+
+    Like the next two functions, it takes a room in the trash as it will be once it is restored.
+    """
+    room = state.trash.rooms.get(key) or state.access.rooms.get(key)
+    return None if room is None else room.members
+
+
+def owners_of(state: ChatState, key: bytes) -> list[int]:
+    if (members := members_of(state, key)) is None:
+        return sorted(state.owners.of(key))
+    return sorted(id for id, member in members.items() if member.role is RoomRole.OWNER)
+
+
+def may_read(state: ChatState, account: int, key: bytes) -> bool:
+    return state.may_read(account, key) or state.trash.gives_back(state, account, key)
+
+
 def owns_alone(state: ChatState, account: int, owners: Iterable[int]) -> bool:
     """Whether the account is among the owners, and none of the others could carry on."""
     owners = set(owners)
@@ -59,12 +80,12 @@ def groups_held(state: ChatState, account: int) -> list[Group]:
 def rooms_held(state: ChatState, account: int) -> dict[bytes, RoomHoldings]:
     """Return the account's holdings by room key, sorted.
 
-    Rooms in the trash are left out. So are hooks that a reset has suspended, since an intruder may have created them.
+    Hooks that a reset has suspended are left out, since an intruder may have created them.
     """
     held: dict[bytes, RoomHoldings] = {}
     directs = state.directs.people
-    for key in (*state.access.of(account), *state.owners.rooms_of(state, account)):
-        if state.owns(account, key) and owns_alone(state, account, state.owners_of(key)):
+    for key in (*state.access.of(account), *state.owners.rooms_of(state, account), *state.trash.rooms):
+        if owns_alone(state, account, owners_of(state, key)):
             held[key] = RoomHoldings(is_sole_owner=True)
     for hook in state.hooks.of_account(account):
         if not state.suspensions.has(GrantKind.HOOK, hook.id):
@@ -76,7 +97,7 @@ def rooms_held(state: ChatState, account: int) -> dict[bytes, RoomHoldings]:
     for id, key in islice(tasks, TASKS_LISTED_MAX):
         if key not in directs:
             held.setdefault(key, RoomHoldings()).tasks.append(id)
-    return {key: held[key] for key in sorted(held) if key not in state.trash.rooms}
+    return {key: held[key] for key in sorted(held)}
 
 
 def heir_of(state: ChatState, account: int, key: bytes, successor: int) -> int | None:
@@ -85,13 +106,12 @@ def heir_of(state: ChatState, account: int, key: bytes, successor: int) -> int |
     That is the successor, if they can work there. Otherwise it is another owner. A private room without one goes to
     whoever has been in it longest.
     """
-    owners, private = state.owners_of(key), state.access.rooms.get(key)
+    owners, members = owners_of(state, key), members_of(state, key)
     is_passed_on = owns_alone(state, account, owners)
     # The hooks and reminders of somebody who may not post there would stop.
     is_restricted = state.room_settings.get(key).announcements and not is_passed_on
     may_post = not is_restricted or successor in owners or state.accounts.by_id[successor].is_admin
-    candidates = [successor] if state.may_read(successor, key) and may_post else owners
-    if private is not None and is_passed_on:
-        members = private.members
+    candidates = [successor] if may_read(state, successor, key) and may_post else owners
+    if members is not None and is_passed_on:
         candidates = [*candidates, *sorted(members, key=lambda id: (members[id].since_ms, id))]
     return next((id for id in candidates if id != account and may_inherit(state, id)), None)

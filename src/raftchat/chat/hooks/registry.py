@@ -85,7 +85,7 @@ class Hook:
     started_at: int
     """Index of the entry that last started it."""
     stopped: bool = False
-    """The leader gave up on the receiver. Incoming: it was restored, and hooks were not turned on since."""
+    """The leader gave up on the receiver, or it was handed over. Incoming: hooks are off since a restore."""
     deliveries: list[Delivery] = field(default_factory=list)
     """Oldest first."""
     urgent_for: str = ""
@@ -238,6 +238,8 @@ class Hooks(Part):
         hooks = [hook for hook in hooks if not state.suspensions.has(GrantKind.HOOK, hook.id)]
         for hook in hooks:
             hook.by = new
+            if hook.url:  # `old` chose the receiver, and would go on reading the room through it.
+                hook.stopped = True
         return len(hooks)
 
     def _change(self, entry: Entry, given: RemoveHook | RetryHook | SetUrgentGroup) -> str | None:

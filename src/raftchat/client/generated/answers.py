@@ -436,7 +436,7 @@ class Grant:
     orphaned: bool = False
     """Its maker is unknown or deleted, so it is listed with every administrator."""
     suspended: bool = False
-    """A reset has suspended it. It works again once it is confirmed."""
+    """A reset or its maker's leaving has suspended it until it is confirmed."""
     suspended_by_reset: bool = False
     """An administrator's reset suspends it, and does not end it."""
 
@@ -459,6 +459,7 @@ class Grant:
 class HeldInRoom:
     room: str = ""
     private: bool = False
+    in_trash: bool = False
     owner: bool = False
     """No other enabled person of the team owns the room."""
     hooks: int = 0
@@ -475,6 +476,7 @@ class HeldInRoom:
         return cls(
             get("RoomName", ""),
             get("Private", False),
+            get("InTrash", False),
             get("Owner", False),
             get("Hooks", 0),
             get("Reminders", 0),
@@ -511,7 +513,8 @@ class Hook:
     status: str = ""
     """`active`: it works; `suspended`: its creator is disabled or external, cannot see the room, or must confirm it
     or sign on again; `off`: hooks are off after a restore, or outgoing ones were turned off; `not_allowed`: its
-    origin was taken off the allow list; `stopped`: its receiver answered 410, or failed for days.
+    origin was taken off the allow list; `stopped`: its receiver answered 410 or failed for days, or it was handed
+    over.
     """
     word: str = ''
     """Outgoing: send only messages that begin with it, in any case."""
@@ -686,7 +689,8 @@ class Line:
     """It stands after the messages up to this ID. Lines may share one."""
     kind: str
     """So far: `entered`, `added`, `left`, `removed`, `invited`, `made_private`, `made_public`, `restored`, `moved`,
-    `merged`, `hook`, `token`, `password`, `reset_link`, `reset`, `bot`, `mail_server`.
+    `merged`, `hook`, `token`, `password`, `reset_link`, `reset`, `bot`, `mail_server`, `known_password`,
+    `room_lost`.
     """
     at: datetime
     by: str | None = None
@@ -843,7 +847,9 @@ class Merged:
     hooks: int = 0
     """How many hooks move. Their URLs stay."""
     hooks_left: int = 0
-    """Hooks that stay: their creator cannot read the other room."""
+    """Those whose creator cannot read the remaining room."""
+    hooks_refused: int = 0
+    """Incoming ones that move to a room for announcements. They cannot post until their creator owns it."""
     tokens_left: int = 0
     """Tokens that are limited to the archived room, and do not cover the other."""
     scheduled_left: int = 0
@@ -859,6 +865,7 @@ class Merged:
             get("PeopleLeft", 0),
             get("Hooks", 0),
             get("HooksLeft", 0),
+            get("HooksRefused", 0),
             get("TokensLeft", 0),
             get("ScheduledLeft", 0),
         )

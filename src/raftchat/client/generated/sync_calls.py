@@ -288,7 +288,7 @@ class SyncPlainCalls:
         return self._loop.run(lambda: self._client.close_poll(room=room, message_id=message_id, closed=closed))
 
     def confirm_grant(self, grant_id: str) -> None:
-        """Confirm a grant that a reset has suspended. `POST /team/grants/{id}/confirm`
+        """Confirm a suspended grant. `POST /team/grants/{id}/confirm`
 
         It then works again. An API token may not do this. Members confirm their own hooks, passkeys, mail address
         and sign-on, and administrators any grant.
@@ -607,7 +607,8 @@ class SyncPlainCalls:
         For administrators. An API token may not do this. Call it before disabling the account, so that its hooks
         miss no post. Nobody is added to a private room: what is in a room where the successor cannot read or post
         goes to another owner, or else to the private room's longest-standing member. Whoever gets something is
-        told. Hooks keep their URLs and secrets. After a failure, repeat the request to hand over the rest.
+        told. Hooks keep their URLs and secrets, so an outgoing one is stopped until somebody retries it. After a
+        failure, repeat the request to hand over the rest.
 
         - `user`: The account's name, in any case.
         - `to`: The successor's name.
@@ -626,8 +627,8 @@ class SyncPlainCalls:
         """What an account alone looks after: rooms, groups, hooks, reminders and open tasks. `GET
         /users/{user}/holdings`
 
-        For administrators. It leaves out private reminders, scheduled messages, rooms in the trash, the tasks and
-        reminders of direct rooms, and hooks that a reset has suspended. None of these is handed over.
+        For administrators. It leaves out private reminders, scheduled messages, the tasks and reminders of direct
+        rooms, and hooks that a reset has suspended. None of these is handed over.
 
         - `user`: The account's name, in any case.
         - `to`: A successor, to see who would get what.
@@ -765,7 +766,8 @@ class SyncPlainCalls:
 
         For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots
         join the other room, with their stars and sections. Its hooks move, and so does its place among the
-        default rooms. It keeps its messages, name and titles, and is archived with a line that leads on. If more
+        default rooms. Its invites follow as far as their creators may grant that, and to a private room only from
+        a private one. It keeps its messages, name and titles, and is archived with a line that leads on. If more
         people would read something private, it needs `ShowToMore` (409 `merge_shows_more`). After an
         interruption, repeat the request.
 
@@ -827,7 +829,8 @@ class SyncPlainCalls:
     ) -> MovedMessage:
         """Move a message with its replies to another room or thread. `POST /rooms/{room}/messages/{id}/move`
 
-        For its author, the room's owners and administrators, if they can read it and may write at the target.
+        For its author, the room's owners and administrators, if they can read it and may write at the target. As
+        its author alone, you take other people's replies only to a room that they can read and you do not own.
         Nothing moves into or out of a direct room. Each message gets a new ID and `Moved`, and keeps its author,
         files, reactions, pin, saved marks and followers. Nobody is notified, and no hook or bot is called. A
         later reply to an old ID is posted at the new place. Repeating the request is safe. It counts for

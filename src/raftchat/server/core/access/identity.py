@@ -48,8 +48,8 @@ _BEARER = b"bearer "
 _GUEST = sha256(GUEST).digest()
 _LAPSED = "This token is suspended until its owner logs in by single sign-on again."
 _SUSPENDED = (
-    "This token is suspended since its maker's password was reset, until an administrator confirms it with"
-    " `raft-chat user confirm`."
+    "This token is suspended since its maker left or their password was reset, until an administrator confirms it"
+    " with `raft-chat user confirm`."
 )
 
 

@@ -14,7 +14,7 @@ STATES = {
     "untried": "it has had no request yet",
     "unverified": "its URL for events has not passed the check",
     "failing": "its last request failed",
-    "suspended": "it is disabled, needs new tokens, or has not been confirmed since its maker was reset",
+    "suspended": "it is disabled, needs new tokens, or has not been confirmed since its maker left or was reset",
     "socket": "it has a socket of Socket Mode, which goes first",
     "not_allowed": "an origin is not on the allow list of outgoing hooks",
     "off": "outgoing hooks are off",
@@ -44,7 +44,7 @@ def obstacle(services: Services, endpoint: Endpoint) -> Status | None:
     for kind in (GrantKind.BOT, GrantKind.REQUEST_URLS):
         if state.suspensions.has(kind, endpoint.bot):
             remedy = f"`raft-chat user confirm {kind}-{endpoint.bot}`"
-            return Status("suspended", f"Its maker's password was reset. It is not called until {remedy}.")
+            return Status("suspended", f"Its maker left, or was reset. It is not called until {remedy}.")
     if state.bots.by_id[endpoint.bot].session is None:
         return Status("suspended", "It is not called while it is disabled or needs new tokens.")
     if (place := state.bot_places.by_bot.get(endpoint.bot)) is not None and place.holder:

@@ -11,7 +11,7 @@ from typing import Annotated
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, Role, SessionKind
 from raftchat.chat.accounts.accounts import Account, Means
-from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, GrantKind
+from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, PERSONAL_KINDS, GrantKind
 from raftchat.chat.accounts.grantors import Made, token_of
 from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
@@ -39,7 +39,7 @@ class Grant(Shape):
     created_at: Annotated[api.Time | None, Rule("When it was made. null for a reset link, sign-on and mail.")]
     stopped_by: Annotated[Sequence[AccountChange], Rule("After these changes of the account it does not work.")]
     orphaned: Annotated[bool, Rule("Its maker is unknown or deleted, so it is listed with every administrator.")]
-    suspended: Annotated[bool, Rule("A reset has suspended it. It works again once it is confirmed.")] = False
+    suspended: Annotated[bool, Rule("A reset or its maker's leaving has suspended it until it is confirmed.")] = False
     suspended_by_reset: Annotated[bool, Rule("An administrator's reset suspends it, and does not end it.")] = False
 
 
@@ -58,16 +58,18 @@ def grants_of(
             *_mail_server(catalog, state, account),
         )
     for grant in grants:
-        _note_suspension(state, grant)
+        _note_suspension(state, account, grant)
     grants = [grant for grant in grants if not only_own or grant.kind is not GrantKind.PASSKEY or grant.suspended]
     return sorted(grants, key=lambda grant: (grant.kind is not GrantKind.ACCOUNT, grant.created_at or ""), reverse=True)
 
 
-def _note_suspension(state: ChatState, grant: Grant) -> None:
+def _note_suspension(state: ChatState, account: Account, grant: Grant) -> None:
     grant.suspended = state.suspensions.has(grant.kind, int(grant.id.rpartition("-")[2]))
     is_spared = grant.orphaned or grant.kind is GrantKind.ACCOUNT or not rules.RESET_SUSPENDS_GRANTS.holds(state)
     if not is_spared and AccountChange.RESET not in grant.stopped_by:
         grant.suspended_by_reset, grant.stopped_by = True, (AccountChange.RESET, *grant.stopped_by)
+        if grant.kind not in PERSONAL_KINDS and (grant.suspended or not account.disabled):
+            grant.stopped_by = (*grant.stopped_by, *_LEAVING)
 
 
 def _grant(

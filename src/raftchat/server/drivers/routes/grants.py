@@ -109,7 +109,7 @@ async def _revoke(services: Services, request: Request) -> Response:
 @api.Route(
     "POST /team/grants/{id}/confirm",
     "confirmGrant",
-    "Confirm a grant that a reset has suspended",
+    "Confirm a suspended grant",
     call=api.Call("confirm_grant(grant_id: id)", is_repeatable=True),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 503, 507),

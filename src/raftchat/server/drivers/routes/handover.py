@@ -20,6 +20,7 @@ from raftchat.chat.handover.holdings import (
     groups_held,
     heir_of,
     may_inherit,
+    members_of,
     rooms_held,
 )
 from raftchat.chat.state import COMMANDS, ChatState
@@ -45,6 +46,7 @@ class Successor(Shape):
 class HeldInRoom(Shape):
     room_name: str
     private: bool
+    in_trash: bool
     owner: Annotated[bool, Rule("No other enabled person of the team owns the room.")]
     hooks: int
     reminders: Annotated[int, Rule("How many reminders it has set for the room.")]
@@ -65,7 +67,7 @@ class Holdings(Shape):
     answers=api.answer(Holdings),
     errors=(400, 401, 403, 404, 409, 503),
     description=(
-        f"{api.ADMINISTRATORS} It leaves out private reminders, scheduled messages, rooms in the trash, the tasks and"
+        f"{api.ADMINISTRATORS} It leaves out private reminders, scheduled messages, the tasks and"
         " reminders of direct rooms, and hooks that a reset has suspended. None of these is handed over."
     ),
     parameters=[api.query("to", {"type": "string"}, "A successor, to see who would get what.")],
@@ -93,7 +95,8 @@ async def _get_holdings(services: Services, request: Request) -> Response:
         f"{api.ADMINISTRATORS} An API token may not do this. Call it before disabling the account, so that its hooks"
         " miss no post. Nobody is added to a private room: what is in a room where the successor cannot read or post"
         " goes to another owner, or else to the private room's longest-standing member. Whoever gets something is told."
-        " Hooks keep their URLs and secrets. After a failure, repeat the request to hand over the rest."
+        " Hooks keep their URLs and secrets, so an outgoing one is stopped until somebody retries it."
+        " After a failure, repeat the request to hand over the rest."
     ),
     body=api.json_body(Successor),
 )
@@ -135,4 +138,5 @@ def _successor(state: ChatState, account: Account, name: str) -> Account:
 def _shown(state: ChatState, key: bytes, held: RoomHoldings, heir: int | None) -> HeldInRoom:
     counts = len(held.hooks), len(held.reminders), len(held.tasks)
     to = state.accounts.by_id[heir].name if heir else UNSET
-    return HeldInRoom(key.decode(), key in state.access.rooms, held.is_sole_owner, *counts, to)
+    is_private = members_of(state, key) is not None
+    return HeldInRoom(key.decode(), is_private, key in state.trash.rooms, held.is_sole_owner, *counts, to)

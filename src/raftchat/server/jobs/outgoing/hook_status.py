@@ -14,7 +14,7 @@ STATUSES = {
     "suspended": "its creator is disabled or external, cannot see the room, or must confirm it or sign on again",
     "off": "hooks are off after a restore, or outgoing ones were turned off",
     "not_allowed": "its origin was taken off the allow list",
-    "stopped": "its receiver answered 410, or failed for days",
+    "stopped": "its receiver answered 410 or failed for days, or it was handed over",
 }
 
 

@@ -39,21 +39,32 @@ def _lines(news: News, words: Markdown) -> str:
     return "\n".join(f"- {line}" for line in lines if line)
 
 
-def heir_text(name: str | None, news: News, words: Markdown) -> str:
+def heir_text(name: str | None, news: News, words: Markdown, *, has_stopped_hooks: bool) -> str:
     """Return the notice that tells an heir what they got from the account `name`, which is None if it is deleted."""
     if name is None:
         head = words.t("You have taken these over from a deleted account:")
     else:
         head = words.t("You have taken these over from {name}:", name=as_mention(name))
     advice = words.t("The webhooks keep their secret URLs. Replace those that their former owner must not use.")
-    return "\n\n".join([f"📦 {head}", _lines(news, words), *[advice] * bool(news.hooks)])
+    stopped = words.t(
+        "Those that send messages to another server are stopped. If you trust the address, retry them under the"
+        " room’s webhooks."
+    )
+    parts = [f"📦 {head}", _lines(news, words), *[advice] * bool(news.hooks), *[stopped] * has_stopped_hooks]
+    return "\n\n".join(parts)
 
 
-def left_behind_text(name: str, held: News, words: Markdown) -> str:
+def left_behind_text(name: str, held: News, words: Markdown, *, has_suspended: bool) -> str:
     head = words.t("The account {name} is disabled, and nobody looks after these:", name=as_mention(name))
     advice = words.t("Its webhooks and reminders have stopped.") if held.hooks or held.reminders else ""
     way = words.t("To name a successor, choose “Hand over” in the account’s menu under Users.")
-    return f"📦 {head}\n\n{_lines(held, words)}\n\n{f'{advice} {way}'.strip()}"
+    suspended = words.t(
+        "The bots, tokens or mail server that {name} set up are suspended. Confirm those that you trust under Users,"
+        " in the account’s menu.",
+        name=as_mention(name),
+    )
+    parts = [head, _lines(held, words), f"{advice} {way}".strip()] * any(held[1:]) + [suspended] * has_suspended
+    return "📦 " + "\n\n".join(parts)
 
 
 class HandoverNotices:
@@ -99,7 +110,8 @@ class HandoverNotices:
         by_id, former = state.accounts.by_id, state.accounts.by_id.get(account)
         if heir != ADMINISTRATORS:
             readers = [heir] if any(news[1:]) and not by_id[heir].disabled else []
-            return readers, partial(heir_text, former.name if former else None, news)
+            stopped = any(one.url and one.stopped and one.room in news.hooks for one in state.hooks.of_account(heir))
+            return readers, partial(heir_text, former.name if former else None, news, has_stopped_hooks=stopped)
         assert former is not None
         rooms = {key.decode(): each for key, each in rooms_held(state, account).items()}
         held = News(
@@ -111,4 +123,6 @@ class HandoverNotices:
             sum(len(each.tasks) for each in rooms.values()),
         )
         admins = [id for id, each in by_id.items() if each.is_admin and not each.disabled]
-        return admins if former.disabled and any(held[1:]) else [], partial(left_behind_text, former.name, held)
+        has_suspended = state.suspensions.has_for_team(state, account)
+        readers = admins if former.disabled and (any(held[1:]) or has_suspended) else []
+        return readers, partial(left_behind_text, former.name, held, has_suspended=has_suspended)

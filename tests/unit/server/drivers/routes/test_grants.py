@@ -123,9 +123,10 @@ ALL = OF_PERSON | {"own", "root's", "invite", "link"}
         (6, "reset", lambda t: t.root.put("/users/ann/password", json={"Password": PASSWORD}), OF_PERSON),
         (6, "reset", reset_by_link, OF_PERSON),
         (7, "demote", lambda t: t.root.put("/users/ann/role", json={"Role": "member"}), OF_PERSON | {"own"}),
-        (7, "disable", lambda t: t.root.post("/users/ann/disable"), OF_TEAM),
-        (7, "disable", lambda t: t.root.delete("/users/ann/messages"), OF_TEAM),
-        (7, "delete", lambda t: t.root.delete("/users/ann"), OF_TEAM),
+        (6, "disable", lambda t: t.root.post("/users/ann/disable"), OF_TEAM),
+        (7, "disable", lambda t: t.root.post("/users/ann/disable"), {"account"}),
+        (7, "disable", lambda t: t.root.delete("/users/ann/messages"), {"account"}),
+        (7, "delete", lambda t: t.root.delete("/users/ann"), {"account"}),
     ],
     indirect=["team"],
 )
@@ -291,6 +292,7 @@ def test_reset_command_prints_the_line_that_ends_the_rest(team: Team, tmp_path: 
 
 
 @pytest.mark.slow
+@BEFORE_RESETS_SUSPEND
 def test_one_step_spares_what_a_deleted_administrator_made(team: Team) -> None:
     bot = team.program("/team/bots", Name="deploy")
     ok(team.root.delete("/users/ann"))
@@ -383,3 +385,13 @@ def test_promotion_does_not_let_a_leaver_administer(tmp_path: Path, by_provider:
             ok(team.root.post("/users/ann/disable"))
         assert code_of(program.get("/users")) == "token_invalid"
         assert "of bob" in ok(team.root.get("/audit"))[-1]["Detail"]
+
+
+@pytest.mark.slow
+def test_disable_command_lists_what_it_suspends_and_a_confirmed_bot_outlasts_the_deletion(team: Team) -> None:
+    bot = team.program("/team/bots", Name="deploy")
+    heading, listed, _ = team.cli("user", "disable", "ann").stderr.splitlines()
+    assert (heading.split(",")[0], bot.get("/me").is_success) == ("Suspended", False)
+    team.cli("user", "confirm", listed.split()[0])
+    assert "Still working:" in team.cli("user", "delete", "ann").stderr
+    assert bot.get("/me").is_success

@@ -16,6 +16,8 @@ from tests.support.server.closed_team import LATER
 from tests.support.server.club import OK, Club, outcome
 from tests.support.server.people import FAST
 from tests.support.server.worker import running
+from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.waiting import wait_for
 
 
 class Leaving(Club):
@@ -71,7 +73,7 @@ def test_successor_gets_rooms_groups_hooks_reminders_and_tasks_and_is_told_once(
     club.change(club.bob, Announcements=True)
     preview = club.held("?to=cat")
     assert preview["Rooms"][0] == {
-        **{"RoomName": "chess", "Private": False, "Owner": True},
+        **{"RoomName": "chess", "Private": False, "InTrash": False, "Owner": True},
         **{"Hooks": 1, "Reminders": 1, "Tasks": 1, "To": "cat"},
     }
     assert club.hand_over() == preview
@@ -145,6 +147,44 @@ def test_administrators_are_told_what_a_disabled_account_leaves_and_can_hand_it_
     assert [room.get("To") for room in club.hand_over()["Rooms"]] == ["cat", None]
     assert club.ask("POST", hook, body={"text": "built"}).is_success
     assert [each.get("Error") for each in club.ask("GET", "/me/scheduled", club.cat).json()] == [None, None]
+
+
+def test_outgoing_hook_sends_nothing_to_the_leavers_address_until_its_heir_starts_it(club):
+    with Receiver() as receiver:
+        club.administer("PUT", "/hooks/outgoing", {"Enabled": True, "Allowed": [receiver.url]})
+        id = club.ask("POST", "/rooms/vault/hooks", club.bob, {"Target": receiver.url}).json()["ID"]
+        club.hand_over()
+        club.post(club.dan, "afterwards")
+        assert [each["Status"] for each in club.ask("GET", "/rooms/vault/hooks", club.dan).json()] == ["stopped"]
+        assert ("are stopped" in club.notices(club.dan)[0], receiver.texts) == (True, [])
+        club.ask("POST", f"/rooms/vault/hooks/{id}/retry", club.dan).raise_for_status()
+        assert wait_for("the message that waited", lambda: receiver.texts) == ["afterwards"]
+
+
+def test_room_in_the_trash_comes_back_with_its_heir_and_working_hooks(club):
+    hooks = {room: club.equip(room) for room in ("chess", "vault")}
+    for room in hooks:
+        club.administer("POST", f"/rooms/{room}/trash")
+    assert [(room["Private"], room["InTrash"], room["To"]) for room in club.hand_over()["Rooms"]] == [
+        (False, True, "cat"),
+        (True, True, "dan"),
+    ]
+    club.administer("DELETE", "/users/bob")
+    for room, hook in hooks.items():
+        club.administer("POST", f"/rooms/{room}/restore")
+        assert club.ask("POST", hook, body={"text": "built"}).is_success
+    assert (club.owners(), club.owners("vault")) == (["cat"], ["dan"])
+    assert club.rooms_in("/me/tasks", club.dan) == club.rooms_in("/me/scheduled", club.dan) == ["vault"]
+
+
+def test_administrators_are_told_that_a_leavers_bot_is_suspended(club):
+    club.administer("PUT", "/users/cat/role", {"Role": "admin"})
+    token = club.ask("POST", "/team/bots", club.cat, {"Name": "robot"}).json()["Token"]
+    club.administer("POST", "/users/cat/disable")
+    assert not club.ask("GET", "/me", token).is_success
+    assert "are suspended" in club.notices(club.ada)[0]
+    club.administer("POST", f"/team/grants/bot-{club.account('robot')}/confirm")
+    assert club.ask("GET", "/me", token).is_success
 
 
 def test_handover_of_many_tasks_takes_several_entries(club, monkeypatch):

@@ -77,7 +77,7 @@ CODES = {
     "options_lost": "A restored member lacks options of the copied node, such as those of single sign-on.",
     "pushes_failing": "Most pushes to a push service fail.",
     "mail_failing": "The mail server is down, or refuses or keeps deferring mails.",
-    "mail_suspended": "A reset of a password has suspended the mail server, and nobody has confirmed it.",
+    "mail_suspended": "The mail server's maker left or was reset, and nobody has confirmed it.",
     "hooks_failing": "Outgoing hooks cannot deliver.",
     "bots_failing": "Bots do not take the requests at their URLs.",
     "calls_lack_relay": "Built-in calls lack the secret of their TURN servers, as after a restore or an import.",

@@ -74,8 +74,8 @@ def _suspended_mail(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             "mail_suspended",
             0,
-            f"Mail is suspended since the reset of {owner.name if owner else 'a deleted account'}'s password, because"
-            " an intruder may have set it up with that account.",
+            f"Mail is suspended, because {owner.name if owner else 'a deleted account'} set it up, and has since left"
+            " or had their password reset.",
             "Check the server and the address of links under Team settings › Mail and pushes, or with "
             "`raft-chat mail status`. If both are yours, run "
             f"`raft-chat user confirm {GrantKind.MAIL_SERVER}-{MAIL_SERVER_ID}`, and what waits is sent. If not, "
