@@ -847,9 +847,9 @@ class Merged:
     hooks: int = 0
     """How many hooks move. Their URLs stay."""
     hooks_left: int = 0
-    """Those whose creator cannot read the remaining room."""
+    """Hooks that stay: their creator cannot read the other room."""
     hooks_refused: int = 0
-    """Incoming ones that move to a room for announcements. They cannot post until their creator owns it."""
+    """Hooks that move to an announcement room, and cannot post until their creator owns it."""
     tokens_left: int = 0
     """Tokens that are limited to the archived room, and do not cover the other."""
     scheduled_left: int = 0

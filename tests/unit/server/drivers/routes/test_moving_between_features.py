@@ -50,12 +50,12 @@ def without_repeats(socket: Any) -> list[tuple[str, int]]:
 
 @pytest.mark.parametrize("flags", ["", "conversation=true"])
 def test_a_client_that_skips_indexes_it_has_seen_gets_every_deletion_of_a_move(team: Movers, flags: str) -> None:
-    root = team.write(team.zoe, "root")
-    originals = [root, *(team.reply(team.yan, root, text) for text in "123")]
+    root = team.write(team.yan, "root")
+    originals = [root, *(team.reply(team.zoe, root, text) for text in "123")]
     since = team.state.applied_index
     with team.socket(team.yan, f"?{flags}") as live:
         team.wait_subscribed(1)
-        copy = team.moved(team.zoe, root, Room=NAME)
+        copy = team.moved(team.yan, root, Room=NAME)
         team.write(team.zoe, "end")
         copies = [copy, *(each["ID"] for each in team.replies(copy, NAME))]
         expected = [x for old, new in zip(originals, copies, strict=True) for x in (("Deleted", old), ("Post", new))]
