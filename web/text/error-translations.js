@@ -105,6 +105,7 @@ const COMPLETE = {
   move_pointless: t("The message is already there."),
   move_unfinished: t("A running call, or an answer that is still being written, cannot be moved yet."),
   move_running: t("Messages are still being moved into or out of this thread. Try again in a moment."),
+  move_takes_replies: t("Others have replied, so you can move this only to a room that they all can read and that you do not own. Ask an owner of this room, or an administrator."),
   move_shows_more: t("People who cannot read these messages now could read them afterwards."),
   move_waits: t("The move was accepted, and will continue as soon as possible."),
   thread_moved: t("This thread was moved to a room in which you may not write."),

@@ -149,7 +149,7 @@ NO_SETTINGS = """
     renewals health trash join_tokens domain domain_names clock vacuum alerts answers takeovers offsite_copies
     dismissals restart_turns time_corrections hooks mail_queue downloads bucket due_notices nudges
     additions usage moves
-    urgent rung_alerts file_texts handovers known_passwords
+    urgent rung_alerts file_texts handovers
 
     Record Note Delete BeginSession Revoke EndAccess SetUp CreateInvite RevokeInvite AcceptInvite LogIn Continue
     LinkByCode Unlink Bar BeginTotp ConfirmTotp RemoveTotp AddPasskey RemovePasskey SetRecoveryCodes SetLoginCode
