@@ -8,8 +8,10 @@ it derives removals from the commands.
 
 from __future__ import annotations
 
-from raftchat.chat.commands import KIND_DELETE, KIND_REMOVE_ROOM, KIND_TRIM, parse_change, parse_trims
+from raftchat.chat.commands import KIND_DELETE, KIND_POST, KIND_REMOVE_ROOM, KIND_TRIM, parse_change, parse_trims
 from raftchat.chat.messages.keys import KEY_SIZE_BYTES, META_SIZE_BYTES, digest_of, key_after
+from raftchat.chat.principals import copied_version
+from tests.support.chat.move_commands import original_of
 from tests.support.reference_log.log import Entry
 
 from ..node import SimNode
@@ -60,6 +62,8 @@ class IdempotencyKeys(Checker):
                 self._floors.setdefault(trim.key, []).append((entry.index, trim.floor))
         elif entry.kind == KIND_DELETE:
             self._deleted.setdefault(parse_change(entry.kind, entry.key, entry.value).id, entry.index)
+        elif entry.kind == KIND_POST and copied_version(entry):
+            self._deleted.setdefault(original_of(entry), entry.index)
 
     def _look_up(self, told: list[Post]) -> None:
         for post in told:

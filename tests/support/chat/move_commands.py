@@ -29,14 +29,14 @@ def next_copies(state, members, text="moved"):
 
 
 def principal_of_copy(state, command):
-    return principals.encode(principals.Kind.MOVE, state.changes.version_of(_original(command)))
+    return principals.encode(principals.Kind.MOVE, state.changes.version_of(original_of(command)))
 
 
 def moved_by(state, entry):
     """The message that an entry has moved, or 0. `state`: right after that entry."""
     is_copy = entry.kind == KIND_POST and principals.copied_version(entry)
-    return _original(entry) if is_copy and state.may_be_live(entry.key, entry.index) else 0
+    return original_of(entry) if is_copy and state.may_be_live(entry.key, entry.index) else 0
 
 
-def _original(copy):
+def original_of(copy):
     return orjson.loads(b"{%b}" % copy.value)["Moved"]["ID"]
