@@ -72,6 +72,7 @@ def test_revoking_all_spares_the_bot_of_a_deleted_administrator(new_context: New
         ann.create_bot("deploy")
     with SyncClient(node.url, token=token_of(node, "root")) as root:
         root.delete_user("ann")
+        root.confirm_grant(root.grants()[0].id)
         root.create_bot("one")
         root.create_bot("two")
     page = visit_as(new_context().pages[0], node, "root")

@@ -54,7 +54,7 @@ let dialog;
  */
 export async function showGrants(app, user, change = "", before = []) {
   // A deleted account has no list any more. What it set up for the team is in that of every administrator.
-  const wasListed = (/** @type {Grant[]} */ own) => own.filter(({ ID }) => before.some((each) => each.ID === ID));
+  const wasListed = (/** @type {Grant[]} */ own) => own.filter(({ ID, Suspended }) => Suspended && before.some((each) => each.ID === ID));
   const listing = change === "delete" ? app.chat.grants({ language }).then(wasListed) : app.chat.grants({ user, language });
   /** @type {Grant[]} */
   const now = await (change ? listing.catch(() => []) : listing);
@@ -136,7 +136,8 @@ class GrantsDialog {
 
   /** @param {Grant[]} grants */
   #suspendedView(grants) {
-    return html`<p class="help" id="grants-about">${this.#change === "delete" || this.#change === "disable" || people.get(this.#user)?.Disabled ? ABOUT_LEFT : ABOUT_SUSPENDED}</p>
+    const hasLeft = this.#change === "disable" || people.get(this.#user)?.Disabled || grants.every(({ Orphaned }) => Orphaned);
+    return html`<p class="help" id="grants-about">${hasLeft ? ABOUT_LEFT : ABOUT_SUSPENDED}</p>
       <ul class="entries sessions" id="grants-suspended">${this.#rows(grants)}</ul>
       ${grants.length > 1 && html`<div class="buttons">
         <button id="grants-confirm" type="button" @click=${() => this.#confirm(grants)}>${t("Confirm all")}</button>

@@ -6,7 +6,7 @@ import { findPeople } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
 import { roomLabel } from "../state/room-settings.js";
 import { personNamed } from "../state/typed-person.js";
-import { isolated, listText, t, tn } from "../text/i18n.js";
+import { isolated, listText, sentences, t, tn } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
 import { messagesText } from "../text/units.js";
 import { checkbox } from "../ui/controls.js";
@@ -151,8 +151,10 @@ class Handover {
         ${keyed(Groups, String, (/** @type {string} */ name) => this.#row("at", name, t("Sole owner"), this.#previewed))}
       </ul>
       <p class="help" id="holdings-split" role="status">${isSplit && t("Nobody is added to a private room. Where the successor cannot read or post, somebody from that room takes over.")}</p>
-      ${Rooms.some(({ Hooks }) => Hooks) && html`<p class="help">${t("Webhooks keep their secret URLs, which the previous owner may still know.")}
-        ${t("Those that send messages to another server stop until the successor has checked them.")}</p>`}`;
+      ${Rooms.some(({ Hooks }) => Hooks) && html`<p class="help">${sentences(
+        t("Webhooks keep their secret URLs, which the previous owner may still know."),
+        t("Those that send messages to another server stop until the successor has checked them."),
+      )}</p>`}`;
   }
 
   #view() {
