@@ -46,7 +46,7 @@ function rooms() {
 function threads() {
   const { app, room, message, query } = asked;
   const target = (/** @type {string} */ toRoom, /** @type {number} */ replyTo, /** @type {unknown} */ label) =>
-    ({ key: `${replyTo}`, view: html`${icon("thread")}<span class="name">${label}</span>`, toRoom, replyTo });
+    ({ key: `${replyTo}`, view: html`${icon("thread")}<span class="name" dir="auto">${label}</span>`, toRoom, replyTo });
   const linked = query.includes("#/") && ownPlace(query.trim());
   if (linked && linked.id) {
     return [{ ...target(linked.room, linked.id, t("The linked message in {room}", { room: titleOf(app.store, linked.room) })), isLinked: true }];
@@ -58,7 +58,7 @@ function threads() {
   // An answer mostly belongs to a question just before it.
   return [...firsts.filter(({ ID }) => ID < message.ID).reverse(), ...firsts.filter(({ ID }) => ID > message.ID)]
     .slice(0, THREADS_MAX)
-    .map((each) => target(room, each.ID, html`<b dir="auto">${authorName(each)}</b> <bdi>${excerpt(each, 80)}</bdi>`));
+    .map((each) => target(room, each.ID, html`<b dir="auto">${authorName(each)}</b> ${excerpt(each, 80)}`));
 }
 
 /** The target that the query names exactly. */
