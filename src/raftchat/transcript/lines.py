@@ -73,6 +73,8 @@ def _sentence(words: Catalog, line: Line, *, has_target: bool) -> str:
         case LineKind.RESET:
             return words.t("The password of {names} was reset by mail.", names=names)
         case LineKind.BOT:
-            return words.t("{name} changed the tokens or addresses of the bot {names}.", name=name, names=names)
-        case LineKind.RESET_LINK | LineKind.MAIL_SERVER:  # Only accounts have these, unless an import says otherwise.
-            return ""
+            return words.t("{name} set the tokens or addresses of the bot {names}.", name=name, names=names)
+        case LineKind.KNOWN_PASSWORD:
+            return words.t("{name} chose a password for {names}, and may still have a way in.", name=name, names=names)
+        case LineKind.RESET_LINK | LineKind.MAIL_SERVER | LineKind.ROOM_LOST:
+            return ""  # Only accounts have these, unless an import says otherwise.

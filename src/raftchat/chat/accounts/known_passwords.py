@@ -91,5 +91,6 @@ def _still_opens(state: ChatState, account: int, known: Known, time_ms: int) -> 
     if not known.until:
         return True
     sessions = state.accounts.by_id[account].sessions.values()
-    tokens = (each for each in sessions if each.kind is SessionKind.API and each.expires_ms > time_ms)
-    return any(known.since < each.id < known.until for each in (*tokens, *state.factors.of(account).passkeys))
+    ids = [each.id for each in sessions if each.kind is SessionKind.API and each.expires_ms > time_ms]
+    ids += (passkey.id for passkey in state.factors.of(account).passkeys)
+    return any(known.since < id < known.until for id in ids)

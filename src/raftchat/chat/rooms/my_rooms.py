@@ -241,7 +241,7 @@ class MyRooms(TablePart, RecordRows):
         self.keep_listed(entry.key, entry.time_ms)
         self._journal.note(RecordChanged(entry.key, None))
         for account in people:
-            if account not in state.externals.rooms:
+            if account not in state.externals.rooms and not self.record(account, entry.key).joined:
                 self.apply(entry.index, Mark(account, 0, entry.key.decode(), joined=True), 0)
         return None
 

@@ -22,7 +22,7 @@ _ORIGINS = "A page of another origin needs --allow-origins, also while there is 
 _ORPHANS = "A reply whose parent is gone is refused, so nothing warns of it and nothing has to ask for the refusal."
 _UNREAD = "A program's reply leaves its thread unread."
 _STORED = f"{_UNREAD} Five replies in the hall store `KeepUnread`."
-_RESET = "A reset of a password suspends hooks, bots and the mail server."
+_RESET = "A reset of a password suspends hooks, bots and the mail server. Their maker's leaving suspends the last two."
 _CREATING = "Creating a room is a step of its own, which the refusal names."
 _KEPT = "A change keeps what it leaves out, so the field has no default."
 _ONLY_TO = "The schema says what the route always did: it takes no other field than To."
@@ -37,7 +37,11 @@ _EXPOSED = "Link, Location, Retry-After, X-Raft-Index, X-Layout, X-Link-Preview"
 _NO_ROOM = 'There is no room of this name, or it is private and you are not in it.", is "*`raft-chat room create NAME`*'
 _OWNERS = "Owners of public rooms replace the members' right `Rooms`."
 _ALIASES = "A room's titles lead to it, as a channel's previous names do at Slack."
+_OPENED = "A private room that is made public stays listed, with its people."
 DIFFERENCES = {
+    '* gets →[0] of 1, now of 2: was {"RoomName": "shed", "Private": false}, is {"MyRoom": {"Name": "shed"*': _OPENED,
+    "ada: PUT /rooms/board → status: was 201, is 200": _OPENED,
+    'ada: PUT /rooms/board → headers location: was "/rooms/board", is (nothing)': _OPENED,
     '*: Slack\'s *conversations* → body channel* previous_names[0] of 0, now of 1: was (nothing), is "the-*"': _ALIASES,
     'ada: raft-chat calls set * → stderr line[0]: was "* Team settings › Calls.", is "* Team settings › Features."': (
         "Calls are a section of the page Features."
@@ -80,8 +84,8 @@ DIFFERENCES = {
     "robot: GET /me/rooms → body[0] Bytes: was 5360, is 5448": _STORED,
     "* Bytes: was 5904, is 5992": _STORED,
     'ada: raft-chat room list → stdout line[5]: was "* 5.8 KiB * hall *", is "* 5.9 KiB * hall *"': _STORED,
-    f'{_GRANTS} of 0, now of 1: was (nothing), is "reset"': _RESET,
-    'ada: GET /me/grants → body[1] StoppedBy[0] of 0, now of 1: was (nothing), is "reset"': _RESET,
+    f'{_GRANTS} of 0, now of 3: was (nothing), is "reset"': _RESET,
+    'ada: GET /me/grants → body[1] StoppedBy[0] of 0, now of 3: was (nothing), is "reset"': _RESET,
     f'{_GRANTS} of 2, now of 3: was "disable", is "reset"': _RESET,
     '*clerk: * was "*, or the bot is disabled. *", is "*, or the bot is disabled or suspended. *"': _RESET,
     f'{_MCP_POST} was "room_not_found: {_NO_ROOM}': _CREATING,
