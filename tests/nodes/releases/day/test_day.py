@@ -40,6 +40,9 @@ _ALIASES = "A room's titles lead to it, as a channel's previous names do at Slac
 _OPENED = "A private room that is made public stays listed, with its people."
 DIFFERENCES = {
     '* gets →[0] of 1, now of 2: was {"RoomName": "shed", "Private": false}, is {"MyRoom": {"Name": "shed"*': _OPENED,
+    'the export →[7] Members[1] of 2, now of 3: was *, is {"User": "bob", "Joined": true*': _OPENED,
+    "bob: GET /me/rooms → body[1] New: was true, is (nothing)": _OPENED,
+    "bob: GET /me/rooms → body[1] Joined: was false, is true": _OPENED,
     "ada: PUT /rooms/board → status: was 201, is 200": _OPENED,
     'ada: PUT /rooms/board → headers location: was "/rooms/board", is (nothing)': _OPENED,
     '*: Slack\'s *conversations* → body channel* previous_names[0] of 0, now of 1: was (nothing), is "the-*"': _ALIASES,
