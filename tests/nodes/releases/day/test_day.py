@@ -43,6 +43,7 @@ DIFFERENCES = {
     'the export →[7] Members[1] of 2, now of 3: was *, is {"User": "bob", "Joined": true*': _OPENED,
     "bob: GET /me/rooms → body[1] New: was true, is (nothing)": _OPENED,
     "bob: GET /me/rooms → body[1] Joined: was false, is true": _OPENED,
+    "*: MCP tools/list → * RoomName description: *Name or Title*": _ALIASES,
     "ada: PUT /rooms/board → status: was 201, is 200": _OPENED,
     'ada: PUT /rooms/board → headers location: was "/rooms/board", is (nothing)': _OPENED,
     '*: Slack\'s *conversations* → body channel* previous_names[0] of 0, now of 1: was (nothing), is "the-*"': _ALIASES,

@@ -93,7 +93,7 @@ def test_status_health_and_commands_say_why_mail_is_off(mailed: Mailed, tmp_path
     assert not mailed.status()["Suspended"]
     reset(mailed, "zoe")
     assert mailed.status()["Suspended"]
-    assert "reset of zoe's password" in mailed.problems()["mail_suspended"]
+    assert "because zoe set it up" in mailed.problems()["mail_suspended"]
     (zoe := Operator(mailed.worker, tmp_path)).login("zoe")
     shown = zoe.done("mail", "status")
     assert "Mail        suspended" in shown
