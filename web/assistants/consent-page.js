@@ -95,7 +95,7 @@ export class ConsentPage {
         ${sentences(advice, t("What the assistant reads may be sent to its AI provider."))}</p>
       ${form.view((/** @type {any} */ values) => this.#allow(values), html`
         <div class="form" @change=${() => form.bad && form.setStatus("")}>${this.#rooms.view()}</div>
-        <label class="form-check"><input name="writes" type="checkbox" />${/* Translators: "It" is an AI assistant. */ t("It may also post and react as me")}</label>
+        <label class="form-check"><input name="writes" type="checkbox" />${/* Translators: "It" is an AI assistant. */ t("It may also post, react and make changes as me")}</label>
         ${lifetimeField(form)}
         ${form.status()}
         <button class="yes" type="submit" aria-disabled=${form.busy || !this.#delay.isOver}>${t("Allow")}</button>

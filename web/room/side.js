@@ -30,7 +30,7 @@ class ThreadView {
     const readMark = { start: () => threads.start(room, thread), read: (...seen) => threads.read(room, thread, ...seen) };
     this.timeline = session.openTimeline(room, target, thread, readMark);
     this.composer = new Composer(parent, app, this.timeline, { prefix });
-    const empty = () => t("The messages of this thread no longer exist.");
+    const empty = () => t("The messages of this thread were removed or moved.");
     const options = { prefix, label: t("Replies"), composer: this.composer, empty };
     this.#view = new RoomView(parent, app, this.timeline, options);
     this.#unsubscribe = app.store.on("thread-unread", (back) => back.thread === thread && this.timeline.history.hold(back.readID));

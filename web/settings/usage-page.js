@@ -49,7 +49,7 @@ export class UsagePage {
     </div></td>`;
     return html`
       <h2 id="usage-title">${t("Usage")}</h2>
-      <p class="help">${this.#months?.length === 0 ? t("Nobody has been active yet.") : t("A person is active in a month in which they read a room.")}</p>
+      <p class="help">${this.#months?.length === 0 ? t("Nobody has been active yet.") : t("A person is active in a month in which they log in or read a room.")}</p>
       ${problem && html`<p class="status-line bad" role="alert">
         ${errorText(problem)} <button type="button" @click=${() => this.enter()}>${t("Try again")}</button></p>`}
       <table class="usage" aria-labelledby="usage-title" ?hidden=${!months.length}>

@@ -481,6 +481,8 @@ class Accounts(Part):
             state.tell(AdminGained(entry))
         if isinstance(given, BeginSession) and refusal is None and rules.OWN_TOKENS_AUDITED.holds(state):
             self._audit_own_token(entry, given)
+        if isinstance(given, BeginSession) and refusal is None and given.session_kind is SessionKind.LOGIN:
+            state.usage.note_active(state, account, entry.time_ms)
         if isinstance(given, Disable) and refusal is None:
             state.tell(AccountDisabled(given.account))
         if isinstance(given, Enable) and refusal is None:

@@ -1,8 +1,8 @@
 """Usage statistics: each person's last active day, and the active people and messages of each month (UTC).
 
-A person is *active* when they read, join or leave a room, since that writes an entry anyway. Posts cost nothing here:
-the rooms count them, and the first activity of a month notes where that count stands. So what programs post before
-then counts for the month before. An import sets everything by kind 181.
+A person is *active* when they log in, or read, join or leave a room, since that writes an entry anyway. Posts cost
+nothing here: the rooms count them, and the first activity of a month notes where that count stands. So what programs
+post before then counts for the month before. An import sets everything by kind 181.
 """
 
 from __future__ import annotations

@@ -1104,7 +1104,7 @@ class MonthOfUse:
     month: str = ""
     """Such as `2027-01`, in UTC."""
     active_people: int = 0
-    """Those who read, joined or left a room. Bots do not count."""
+    """Those who logged in, or read, joined or left a room. Bots do not count."""
     messages: int = 0
     """How many were posted, also by programs or since removed."""
 

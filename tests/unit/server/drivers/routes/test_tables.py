@@ -166,22 +166,31 @@ def test_monthly_usage_counts_each_person_once_and_keeps_removed_messages(compan
     for token in (company.bob, company.bob, company.cat):
         company.read(token)
         company.post(token, room="hall").raise_for_status()
-    assert company.usage() == [(2, 3)]
+    assert company.usage() == [(4, 3)]
     first = month_of(day_of(raft.time_ms))
     while month_of(day_of(raft.time_ms)) == first:
         raft.time_ms += DAY_MS
     company.read(company.bob)
     company.post(company.bob, room="board").raise_for_status()
     company.worker.call(lambda: company.entries(remove_room(b"hall")))
-    assert company.usage() == [(2, 3), (1, 1)]
+    assert company.usage() == [(4, 3), (1, 1)]
     days = {each["User"]: each["LastActiveOn"] for each in company.must("GET", "/users").json()}
     assert days["bob"] == day_text(day_of(raft.time_ms)) > days["cat"]
 
 
-def test_being_added_to_a_room_is_no_activity_and_a_deleted_account_is_forgotten(company):
+def test_being_added_to_a_room_is_no_activity(company):
+    before = dict(company.state.usage.last_days)
+    company.worker.raft.time_ms += DAY_MS
     company.must("PUT", "/rooms/lab/people/cat")
     company.add("lab", Users=["dan"])
     company.read(company.bob)
-    assert list(company.state.usage.last_days) == [company.account("bob")]
-    company.must("DELETE", "/users/bob")
-    assert (company.state.usage.last_days, company.usage()) == ({}, [(1, 0)])
+    bob = company.account("bob")
+    assert company.state.usage.last_days == before | {bob: before[bob] + 1}
+
+
+def test_day_of_a_login_outlasts_disabling_and_goes_with_the_account(company):
+    today, dan = day_text(day_of(company.worker.raft.time_ms)), company.account("dan")
+    company.must("POST", "/users/dan/disable")
+    assert {each["User"]: each["LastActiveOn"] for each in company.must("GET", "/users").json()}["dan"] == today
+    company.must("DELETE", "/users/dan")
+    assert (dan in company.state.usage.last_days, company.usage()) == (False, [(4, 0)])

@@ -21,7 +21,7 @@ _MONTHS_MAX = 120
 
 class MonthOfUse(Shape):
     month: Annotated[str, Rule("Such as `2027-01`, in UTC.")]
-    active_people: Annotated[int, Rule("Those who read, joined or left a room. Bots do not count.")]
+    active_people: Annotated[int, Rule("Those who logged in, or read, joined or left a room. Bots do not count.")]
     messages: Annotated[int, Rule("How many were posted, also by programs or since removed.")]
 
 
