@@ -504,7 +504,7 @@ def test_request_urls_stay_among_their_makers_grants_until_they_are_revoked(offi
     (grant,) = listed(leaver)
     assert (grant["Description"], grant["StoppedBy"]) == (
         "Request URLs of the bot robot at https://leaver.example",
-        ["reset"],
+        ["reset", "disable", "delete"],
     )
     assert listed(office.admin) == []
     assert office.ask("DELETE", "/users/leaver", office.admin).is_success
