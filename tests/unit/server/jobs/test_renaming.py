@@ -395,8 +395,8 @@ def test_a_notice_follows_the_rename_in_every_language(team):
             account_duties._entry_text(name, "vault", words),
             account_duties._suspension_text(name, words),
             account_duties._rename_text(name, words),
-            heir_text(name, news, words),
-            left_behind_text(name, news, words),
+            heir_text(name, news, words, has_stopped_hooks=True),
+            left_behind_text(name, news, words, has_suspended=True),
         ]
 
     for words in (Markdown(catalog_of(language)) for language in offered()):
