@@ -161,6 +161,10 @@ def test_every_answer_is_as_the_document_says(case: schemathesis.Case, node: Nod
         allowed = allowed or len(CURSORS & set(case.query or ())) > 1
         # A change of the calls' settings needs any one of its members.
         allowed = allowed or (case.path, response.json()["code"]) == ("/team/calls", "url_missing")
+        # Only a new group needs Users.
+        allowed = allowed or (case.path, response.json()["code"]) == ("/team/groups/{name}", "users_missing")
+        # A search's cursor is one that the server gave, for the order by relevance.
+        allowed = allowed or (case.path == "/search" and "cursor" in response.json()["detail"])
         # A form needs a text or a file.
         allowed = allowed or (is_upload and response.json()["code"].startswith(("message_", "user_", "invalid_")))
         if response.json()["code"] == "email_invalid":  # Only the server knows what it can send mail to.

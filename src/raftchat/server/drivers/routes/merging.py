@@ -41,7 +41,7 @@ declare(
 
 
 class Merge(Shape):
-    into: Annotated[bytes, Rule("The room that remains.", sent_as=str, check=room_key)]
+    into: Annotated[bytes, Rule("The room that remains.", sent_as=str, check=room_key, schema=api.room_shape)]
     show_to_more: Annotated[bool, Rule("Merge although there are `NewReaders`.")] = False
 
 
