@@ -22,8 +22,8 @@ from raftchat.datadir.errors import StorageError
 from tests.support.nodes.cluster import Cluster, Node, with_limits
 from tests.support.plain import NO_TLS
 
-HISTORY = {"AppliedIndex", "AppliedTime", "RemovedBelow", "RemovedRooms", "Audit", "Direct"}
-"""Members of the state that cannot be undone. A test sees them as higher IDs, and as older records in the audit log."""
+HISTORY = {"AppliedIndex", "AppliedTime", "RemovedBelow", "RemovedRooms", "Audit", "Direct", "Usage"}
+"""Members of the state that cannot be undone. A test sees them as higher IDs, audit records and monthly figures."""
 DELETIONS_MAX = 200
 """More take longer than a start."""
 
