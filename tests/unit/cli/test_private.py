@@ -28,7 +28,7 @@ def test_a_private_room_from_its_beginning_to_its_end(operator: Operator) -> Non
     assert operator.done("room", "members", "board").splitlines()[1].split()[0::2] == ["owner", "zoe"]
     assert operator.run("room", "remove-member", "board", "zoe").exit_code == 1
     assert operator.done("room", "public", "board") == "board is everybody's.\n"
-    assert operator.run("room", "members", "board").exit_code == 1
+    assert [one["User"] for one in json.loads(operator.done("room", "members", "board", "--json"))] == ["zoe"]
 
 
 @pytest.mark.slow
