@@ -11,6 +11,8 @@ export const singleClick = (run) => (/** @type {MouseEvent} */ { detail }) => de
 export function dropStrayClicks() {
   /** @type {HTMLButtonElement | null} */
   let clicked = null;
+  // Two quick taps on Send count as a double click, also with a new message between them.
+  addEventListener("input", () => (clicked = null), true);
   addEventListener("click", (event) => {
     const target = /** @type {Element} */ (event.target);
     if (event.detail === 1) clicked = target.closest("button");
