@@ -167,8 +167,9 @@ def room_lines(walker: Walker, team: Team) -> None:
     room = "κρυφό"
     team.ask("PUT", f"/rooms/{room}", MEMBER, Private=True)
     team.ask("PUT", f"/rooms/{room}/members/{ADMIN}")
-    for method in ("PUT", "DELETE", "PUT"):
-        team.ask(method, f"/rooms/{room}/members/{BOT}", MEMBER)
+    for method in ("DELETE", "PUT") * 2:
+        team.ask(method, f"/rooms/{room}/members/{ADMIN}", MEMBER)
+    team.ask("PUT", f"/rooms/{room}/members/{BOT}", MEMBER)
     in_room(walker, room)
     walker.click(".room-lines summary", ".room-lines details[open]")
     team.ask("DELETE", f"/rooms/{room}")

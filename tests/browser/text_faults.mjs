@@ -7,7 +7,7 @@
   // The pseudo-language replaces these letters. So English is also found in a placeholder of a marked text.
   const ENGLISH = /[aceinouy]/i;
   // Addresses, file names, commands with their flags, filters, and the names of emoji.
-  const SYNTAX = /raft-chat( [a-z-]+)*|has::\w+:|[!-~]*(\w[_:]\w|[./][\w{]|--\w)[!-~]*|:[\w-]+:|@\w+|\{id\}|\b(after|on):/g;
+  const SYNTAX = /raft-chat( [a-z-]+)*|has::\w+:|[!-~]*(\w[_:]\w|[./][\w{]|--\w)[!-~]*|:[\w-]+:|@[\w-]+|\{id\}|\b(after|on):/g;
   // The inbox shortens any message to a line on purpose, also a translated notice of the chat's own.
   const EXCERPT = "#inbox .lead bdi";
   const NOT_TRANSLATED = 'code, kbd, pre, script, style, noscript, .avatar, [data-secret], [name="zone"] [value*="/"], body [lang]';
