@@ -340,6 +340,9 @@ def try_tools(team, extremes):
         usual = extremes.usual(tool["inputSchema"])
         if tool["name"] == "list_missing":
             usual["ID"] = team.must("POST", "/rooms/hall", {"Message": "sign", "Confirm": True})["ID"]
+        if tool["name"] == "move":
+            reply = team.must("POST", "/rooms/hall", {"Message": "astray", "ReplyTo": team.message})
+            usual |= {"ID": reply["ID"], "ToRoom": "hall"}
         if tool["name"] == "edit_note":
             usual["Base"] = ""
         assert accepts(usual), tool["name"]

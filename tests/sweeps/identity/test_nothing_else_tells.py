@@ -254,7 +254,15 @@ def test_slacks_methods(company):
 
 
 def walk_tools(company, token, room):
-    values = {"RoomName": room, "Query": "hello", "Message": "hi", "Emoji": "👍", "Text": "t", "Base": ""}
+    values = {
+        "RoomName": room,
+        "ToRoom": room,
+        "Query": "hello",
+        "Message": "hi",
+        "Emoji": "👍",
+        "Text": "t",
+        "Base": "",
+    }
     for name, tool in TOOLS.items():
         described = next(each for each in call(company, token, "tools/list")[1]["tools"] if each["name"] == tool.name)
         arguments = {field: values.get(field, company.marked) for field in described["inputSchema"].get("required", ())}
@@ -276,7 +284,8 @@ def test_assistants_tools(company):
     refused = {
         name: result["content"][0]["text"].split(":")[0] for name, _, result in as_member if result.get("isError")
     }
-    assert refused == {"list_missing": "nothing_asked"}, "it finds the marked message, which is no poll"
+    # Both find the marked message, which is no poll, and somebody else's.
+    assert refused == {"list_missing": "nothing_asked", "move": "move_forbidden"}
     assert set().union(*(found for _, found, _ in as_member)) >= {"secretedit", "secrettopic1", "secretbytes"}
 
 
