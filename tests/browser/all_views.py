@@ -144,6 +144,7 @@ def empty_pages(walker: Walker, team: Team) -> None:
     arrive(walker, team, ADMIN)
     for name in page_names(walker.page):
         walker.show(name)
+    walker.go("#//help", "#guide")
     lists_for_later(walker, team)
     in_room(walker)
     beside_the_room(walker)
