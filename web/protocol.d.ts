@@ -602,6 +602,7 @@ export type BotStatus = {
   Sockets: BotSocketCounts;
   Warnings: string[];
   HTTP?: BotHttpStatus;
+  SuspendedFor?: string;
 };
 
 export type BotUrls = {
@@ -1359,6 +1360,7 @@ export type Me = {
   FactorRequired?: boolean;
   StartRoom?: string;
   SuspendedGrants?: number;
+  PasswordKnown?: boolean;
 };
 
 export type Member = {

@@ -153,7 +153,7 @@ export class BotsPage {
       done,
       failed,
     });
-    this.#statuses = new BotStatuses(app.chat, draw);
+    this.#statuses = new BotStatuses(app, draw);
   }
 
   async enter() {

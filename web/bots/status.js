@@ -1,6 +1,7 @@
 // For a bot's author: whether it is connected, what waits for it, and its refused calls.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { showGrants } from "../people/grants.js";
 import { sentences, t, tc, tn } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { fullText } from "../ui/element.js";
@@ -44,12 +45,12 @@ export class BotStatuses {
   #dialog = new Dialog({ name: "bot-status", aboutID: null, view: () => this.#view(), closed: () => void (this.#chosen = "") });
   /** @type {Form} */
   #form = new Form("bot-status", () => this.#dialog.draw());
-  #chat;
+  #app;
   #draw;
 
-  /** @param {import("../app.js").Chat} chat @param {() => void} draw */
-  constructor(chat, draw) {
-    this.#chat = chat;
+  /** @param {import("../app.js").App} app @param {() => void} draw */
+  constructor(app, draw) {
+    this.#app = app;
     this.#draw = draw;
   }
 
@@ -81,7 +82,8 @@ export class BotStatuses {
     const status = this.#known.get(name);
     if (typeof status !== "object") return null;
     const parts = [
-      !isByHTTP(status) && (status.Connected ? tc("state of a bot", "Connected") : tc("state of a bot", "Not connected")),
+      status.SuspendedFor !== undefined ? tc("state of a bot", "Suspended")
+        : !isByHTTP(status) && (status.Connected ? tc("state of a bot", "Connected") : tc("state of a bot", "Not connected")),
       socketsOf(status) > 1 && /* Translators: Open WebSocket connections. */ tn("{count} socket", "{count} sockets", socketsOf(status)),
       status.HTTP && httpStateText(status.HTTP.State),
       status.Waiting > 0 && waitingText(status.Waiting),
@@ -94,7 +96,7 @@ export class BotStatuses {
   /** @param {string} name */
   async #load(name) {
     const round = this.#rounds;
-    const status = await this.#chat.botStatus(name).catch(errorText);
+    const status = await this.#app.chat.botStatus(name).catch(errorText);
     if (round !== this.#rounds) return;
     this.#known.set(name, status);
     this.#dialog.draw();
@@ -104,7 +106,7 @@ export class BotStatuses {
   /** @param {string[]} origins */
   async #allow(origins) {
     const name = this.#chosen;
-    await this.#form.run(() => this.#chat.setHookPolicy({ allow: origins }));
+    await this.#form.run(() => this.#app.chat.setHookPolicy({ allow: origins }));
     await this.#load(name);
   }
 
@@ -119,14 +121,23 @@ export class BotStatuses {
       </div>${this.#form.status()}`}`;
   }
 
+  /** @param {string} maker Empty for a deleted one, whose grants are listed with every administrator's own. */
+  #suspendedView(maker) {
+    return html`<div class="section-head">
+      <p>${t("This bot is suspended until you confirm it, because whoever set it up has left or had their password reset.")}</p>
+      <button class="yes" id="bot-review" type="button" aria-haspopup="dialog"
+        @click=${() => this.#form.run(() => showGrants(this.#app, maker || undefined))}>${t("Review")}</button>
+    </div>${this.#form.status()}`;
+  }
+
   /** @returns {unknown} */
   #view() {
     const status = this.#known.get(this.#chosen) ?? t("Loading…");
     const heading = this.#dialog.heading(t("Status of {bot}", { bot: this.#chosen }));
     if (typeof status === "string") return html`${heading}<p class="help" role="status">${status}</p>`;
-    const { Connected, Waiting, Unacknowledged, Refused, Warnings = [], HTTP } = status;
+    const { Connected, Waiting, Unacknowledged, Refused, Warnings = [], HTTP, SuspendedFor } = status;
     return html`${heading}
-      ${!isByHTTP(status) && html`<p>${Connected
+      ${SuspendedFor !== undefined ? this.#suspendedView(SuspendedFor) : !isByHTTP(status) && html`<p>${Connected
         ? t("The bot's program is connected.")
         : t("The bot's program has no socket open, so it gets no events, commands or clicks now.")}</p>`}
       ${HTTP && this.#httpView(HTTP)}

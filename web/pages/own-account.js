@@ -26,11 +26,15 @@ export class OwnAccount {
   #password;
   #token;
   #sections;
+  #draw;
   #hasPassword = true;
+  #isPasswordKnown = false;
+  #loads = 0;
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
     const { store, chat } = (this.#app = app);
+    this.#draw = draw;
     this.#form = new Form("profile", draw);
     this.#data = new Form("own-data", draw);
     this.#sessions = new SessionList(app, "own-sessions", draw);
@@ -50,6 +54,7 @@ export class OwnAccount {
       send: (/** @type {Record<string, string>} */ { old, password }) =>
         chat.changePassword({ password: old, newPassword: password }).catch(asOwnPassword),
       done: () => {
+        this.#forgetPasswordKnown();
         this.#form.setStatus(t("Your password was changed. All your other logins have ended."));
         showGrants(app, undefined, "password");
         this.#sessions.load();
@@ -63,9 +68,24 @@ export class OwnAccount {
   enter() {
     this.#sessions.load();
     for (const section of this.#sections) section.enter();
+    this.#loadPasswordKnown();
+  }
+
+  async #loadPasswordKnown() {
+    const load = ++this.#loads;
+    const me = await this.#app.chat.me().catch(() => null); // The list of logins shows that the server does not answer.
+    if (!me || load !== this.#loads) return;
+    this.#isPasswordKnown = Boolean(me.PasswordKnown);
+    this.#draw();
+  }
+
+  #forgetPasswordKnown() {
+    this.#loads += 1;
+    this.#isPasswordKnown = false;
   }
 
   leave() {
+    this.#forgetPasswordKnown();
     this.#hasPassword = true;
     for (const section of this.#sections) section.leave();
     this.#password.discard();
@@ -94,6 +114,8 @@ export class OwnAccount {
             @click=${() => this.#form.run(() => logOut(this.#app))}>${t("Log out")}</button>
         </div>
       </div>
+      ${this.#isPasswordKnown && this.#hasPassword && html`<p id="password-known">
+        ${t("Until you change the password that an administrator chose for you, each private room that you enter shows a note about it.")}</p>`}
       ${this.#form.status()}
       ${this.#sections.map((section) => section.view())}
       <section>

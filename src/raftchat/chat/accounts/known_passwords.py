@@ -50,6 +50,10 @@ class KnownPasswords(Part):
         """Return the administrators who may still get into the account by a password that they chose."""
         return [known.by for known in self._of.get(account, ()) if _still_opens(state, account, known, time_ms)]
 
+    def is_present_known(self, account: int) -> bool:
+        """Whether an administrator chose the password that the account has now."""
+        return any(not known.until for known in self._of.get(account, ()))
+
     def read_from_grantors(self, state: ChatState) -> None:
         """Find the present passwords that administrators chose before feature level 7."""
         for made in state.grantors.rows():

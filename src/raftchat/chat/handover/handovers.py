@@ -47,7 +47,7 @@ KIND_HANDOVER = 161
 ITEMS_MAX = 100
 """The most hooks, reminders or tasks that one entry hands over, of each kind."""
 ADMINISTRATORS = 0
-"""In place of an heir: they are to be told what a disabled account still holds."""
+"""In place of an heir: they are to be told what a disabled or deleted account has left."""
 
 _Ids = Annotated[list[Positive], msgspec.Meta(max_length=ITEMS_MAX)]
 
@@ -153,6 +153,8 @@ class Handovers(Part):
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         self.news.pop((deleted.account, ADMINISTRATORS), None)
         self.news = {people: news for people, news in self.news.items() if people[1] != deleted.account}
+        if state.suspensions.has_for_team(state, deleted.account):
+            self.news[deleted.account, ADMINISTRATORS] = News(deleted.entry_index)
 
     @on(RoomRemoved)
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:

@@ -242,6 +242,8 @@ class BotStatus:
     """Plain text, for example that it has two sockets, or lost events."""
     http: Mapping[str, Any] | None = field(default=None, hash=False)
     """How the calls to its request URLs go, if it has any."""
+    suspended_for: str | None = None
+    """Only while its tokens or request URLs are suspended: whose grants they are. Empty: a deleted account."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> BotStatus:
@@ -254,6 +256,7 @@ class BotStatus:
             get("Sockets", {}),
             () if get("Warnings") is None else tuple(value["Warnings"]),
             get("HTTP"),
+            get("SuspendedFor"),
         )
 
 

@@ -126,6 +126,7 @@ class Me(AccountShape):
     factor_required: FactorRequired = UNSET
     start_room: StartRoom = UNSET
     suspended_grants: SuspendedGrants = UNSET
+    password_known: Annotated[bool | UnsetType, Rule("Only if an administrator chose the present password.")] = UNSET
 
 
 def start_room_of(state: ChatState, session: Session) -> str | UnsetType:
@@ -148,6 +149,7 @@ def me_of(state: ChatState, session: Session) -> Me:
         factor_required=lacks_factor(state, session) or UNSET,
         start_room=start_room_of(state, session),
         suspended_grants=suspended_grants_of(state, login),
+        password_known=state.known_passwords.is_present_known(session.account.id) or UNSET,
     )
 
 

@@ -1,4 +1,4 @@
-"""On the leader: tells an heir what they have got, and the administrators what a disabled account still holds."""
+"""On the leader: tells an heir what they have got, and the administrators what a disabled or deleted account left."""
 
 from __future__ import annotations
 
@@ -67,6 +67,13 @@ def left_behind_text(name: str, held: News, words: Markdown, *, has_suspended: b
     return "📦 " + "\n\n".join(parts)
 
 
+def _deleted_maker_text(words: Markdown) -> str:
+    return "📦 " + words.t(
+        "The bots, tokens or mail server that a deleted account set up are suspended. Confirm those that you trust"
+        " under Settings › Account › Tokens and invites you created."
+    )
+
+
 class HandoverNotices:
     def __init__(self, services: Services) -> None:
         self._services = services
@@ -112,7 +119,10 @@ class HandoverNotices:
             readers = [heir] if any(news[1:]) and not by_id[heir].disabled else []
             stopped = any(one.url and one.stopped and one.room in news.hooks for one in state.hooks.of_account(heir))
             return readers, partial(heir_text, former.name if former else None, news, has_stopped_hooks=stopped)
-        assert former is not None
+        admins = [id for id, each in by_id.items() if each.is_admin and not each.disabled]
+        has_suspended = state.suspensions.has_for_team(state, account)
+        if former is None:
+            return admins if has_suspended else [], _deleted_maker_text
         rooms = {key.decode(): each for key, each in rooms_held(state, account).items()}
         held = News(
             news.changed_at,
@@ -122,7 +132,5 @@ class HandoverNotices:
             tuple(room for room, each in rooms.items() if each.reminders),
             sum(len(each.tasks) for each in rooms.values()),
         )
-        admins = [id for id, each in by_id.items() if each.is_admin and not each.disabled]
-        has_suspended = state.suspensions.has_for_team(state, account)
         readers = admins if former.disabled and (any(held[1:]) or has_suspended) else []
         return readers, partial(left_behind_text, former.name, held, has_suspended=has_suspended)

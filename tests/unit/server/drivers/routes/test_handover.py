@@ -187,6 +187,36 @@ def test_administrators_are_told_that_a_leavers_bot_is_suspended(club):
     assert club.ask("GET", "/me", token).is_success
 
 
+@pytest.mark.parametrize("was_disabled", [False, True])
+def test_administrators_are_told_where_to_confirm_the_bot_of_a_deleted_account(club, was_disabled):
+    club.administer("PUT", "/users/cat/role", {"Role": "admin"})
+    club.ask("POST", "/team/bots", club.cat, {"Name": "robot"})
+    if was_disabled:
+        club.administer("POST", "/users/cat/disable")
+    for user in ("cat", "dan"):
+        club.administer("DELETE", f"/users/{user}")
+    (notice,) = club.notices(club.ada)
+    assert "Settings › Account › Tokens and invites you created" in notice
+    suspended = [each["ID"] for each in club.administer("GET", "/me/grants").json() if each.get("Suspended")]
+    assert suspended == [f"bot-{club.account('robot')}"]
+    assert not club.state.handovers
+
+
+def test_status_of_a_suspended_bot_names_its_maker_until_it_is_confirmed(club):
+    def maker():
+        return club.administer("GET", "/team/bots/robot/status").json().get("SuspendedFor")
+
+    club.administer("PUT", "/users/cat/role", {"Role": "admin"})
+    club.ask("POST", "/team/bots", club.cat, {"Name": "robot"})
+    assert maker() is None
+    club.administer("POST", "/users/cat/disable")
+    assert maker() == "cat"
+    club.administer("DELETE", "/users/cat")
+    assert maker() == ""
+    club.administer("POST", f"/team/grants/bot-{club.account('robot')}/confirm")
+    assert maker() is None
+
+
 def test_handover_of_many_tasks_takes_several_entries(club, monkeypatch):
     monkeypatch.setattr(handover, "ITEMS_MAX", 2)
     for _ in range(3):

@@ -126,6 +126,14 @@ def test_a_password_that_an_administrator_chose_leaves_one_line_in_each_later_ro
     assert direct_lines(team, "cat") == ["known_password ada ! cat"]
 
 
+def test_a_person_is_told_that_an_administrator_chose_their_password_until_they_change_it(team):
+    dan = team.account("dan", team.ada)
+    team.must("POST", "/me/tokens", dan, {})
+    assert team.must("GET", "/me", dan)["PasswordKnown"] is True
+    change_password(team, dan)
+    assert "PasswordKnown" not in team.must("GET", "/me", dan)
+
+
 @pytest.mark.parametrize("kept", ["token", "passkey"])
 def test_a_way_in_that_was_made_with_an_administrators_password_outlasts_its_change_and_leaves_a_line(team, kept):
     dan = team.account("dan", team.ada)

@@ -10,6 +10,8 @@ from typing import Annotated
 from msgspec import UNSET, UnsetType, field
 from starlette.requests import Request
 
+from raftchat.chat.accounts.grant_kinds import GrantKind
+from raftchat.chat.accounts.suspensions import exists
 from raftchat.chat.bots.bots import Bot
 from raftchat.server.core.bot_endpoints.status import STATES, is_called, missing_origins, status_of
 from raftchat.server.core.http import api
@@ -56,6 +58,10 @@ class BotStatus(Shape):
     http: Annotated[BotHttpStatus | UnsetType, Rule("How the calls to its request URLs go, if it has any.")] = field(
         default=UNSET, name="HTTP"
     )
+    suspended_for: Annotated[
+        str | UnsetType,
+        Rule("Only while its tokens or request URLs are suspended: whose grants they are. Empty: a deleted account."),
+    ] = UNSET
 
 
 async def bot_status(services: Services, request: Request, bot: Bot) -> BotStatus:
@@ -77,6 +83,9 @@ async def bot_status(services: Services, request: Request, bot: Bot) -> BotStatu
     if (endpoint := state.bot_endpoints.by_bot.get(bot.id)) is not None:
         status.http = BotHttpStatus(*status_of(services, endpoint), missing_origins(services, endpoint))
         status.connected |= status.http.state == "active"
+    for kind in (GrantKind.REQUEST_URLS, GrantKind.BOT):
+        if (maker := state.suspensions.owners.get((kind, bot.id))) is not None and exists(state, kind, bot.id):
+            status.suspended_for = state.accounts.by_id[maker].name if maker in state.accounts.by_id else ""
     return status
 
 
