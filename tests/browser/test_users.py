@@ -155,10 +155,10 @@ def test_an_account_is_deleted_once_that_is_confirmed_and_its_name_is_free(new_c
     act(page, "Ada", "Delete")
     expect(page.get_by_role("dialog")).to_contain_text("This cannot be undone.")
     expect(page.get_by_role("dialog").get_by_role("button", name="Cancel")).to_be_focused()
-    answer(page, "Cancel")
+    page.keyboard.press("Enter")
     assert me(node, token) == 200
     act(page, "Ada", "Delete")
-    answer(page, "Delete account")
+    press(page.get_by_role("dialog").get_by_role("button", name="Delete account"))
     expect(page.locator("#users-status")).to_have_text("The account of Ada was deleted.")
     expect(page.locator("#users-page")).to_be_focused()
     expect(page.locator("#users th")).to_have_text(["root"])
