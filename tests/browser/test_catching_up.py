@@ -81,7 +81,7 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     wait_for("all is read", lambda: not unread(ada))
     page.get_by_role("button", name="Undo").click()
     expect(direct.get_by_role("textbox")).to_have_value("At noon")
-    assert unread(ada) == [later, lunch]
+    wait_for("the undo", lambda: unread(ada) == [later, lunch])
 
 
 def test_undo_takes_back_the_last_done_even_if_an_earlier_one_is_answered_later(morning, node):
@@ -102,7 +102,7 @@ def test_undo_takes_back_the_last_done_even_if_an_earlier_one_is_answered_later(
     expect(page.get_by_text("Nothing new for you")).to_be_visible()
     page.get_by_role("button", name="Undo").click()
     expect(direct).to_be_visible()
-    assert unread(morning.ada) == [lunch]
+    wait_for("the undo", lambda: unread(morning.ada) == [lunch])
 
 
 def test_done_removes_a_conversation_whose_items_were_read_again_before_the_answer_came(morning, node):
