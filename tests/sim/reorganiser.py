@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from .simulation import Simulation
 
 _RECENT = 6
-"""It chooses among so many of the last live messages."""
+"""How many of the newest live messages the client chooses from."""
 
 
 class Reorganiser(Client):

@@ -134,7 +134,10 @@ def written_by(names: Iterable[str], first_id: int) -> Query:
 
 
 def naming_any(account: Account, names: Sequence[str], words: Sequence[str] = (), authors: Sequence[str] = ()) -> Query:
-    """Return a query for messages, newer than the account, by or to one of the names, with a word, or by an author."""
+    """Return a query for the messages since the account's creation that may name it.
+
+    Such a message is by one of `names` or `authors`, mentions one of `names`, or has one of `words`.
+    """
     in_text = (pattern for pattern in map(words_of, words) if pattern.strip())
     # The words come first, because `Clause.is_text` asks only the first pattern.
     return Query([Clause((*in_text, *map(_author, (*names, *authors)), *_mentioning(*names).patterns))], account.id)

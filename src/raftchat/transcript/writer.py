@@ -46,7 +46,7 @@ class Transcript:
         self.rooms: list[Chosen] = []
 
     async def choose(self, on_progress: Callable[[int], None] = lambda messages: None) -> None:
-        """Find the messages. `on_progress` is as for `write`. Raises TooManyMessages."""
+        """Find the messages, and give `on_progress` the number that each step has read. Raises TooManyMessages."""
         steps = Selection(self.history, self.choice, on_progress).rooms()
         try:
             while True:

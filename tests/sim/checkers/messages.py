@@ -54,7 +54,7 @@ class Messages(Checker):
         self._changes: dict[int, list[_Change]] = {}
         """Of each message, by its ID, in order."""
         self._moved: dict[int, int] = {}
-        """By the ID of a copy, that of its original."""
+        """Maps the ID of a moved message's copy to that of its original."""
 
     def ended(self) -> None:
         refused = set(self._refused())

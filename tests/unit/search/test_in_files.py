@@ -225,7 +225,7 @@ def test_passage_shows_the_word_that_is_rare_in_the_file(history: History, query
 
 
 @pytest.mark.parametrize("between", [100, 900])
-def test_passage_prefers_the_typed_form_of_a_word_but_not_to_more_words(history: History, between: int) -> None:
+def test_passage_prefers_more_matching_words_and_then_the_typed_form(history: History, between: int) -> None:
     id = share(history, "", f"An application to Acme. {'filler ' * between}All applications.")
     assert quoted(history, id, "applications", "similar")[0][1] == ["applications"]
     assert quoted(history, id, "applications acme", "similar")[0][1] == ["application", "Acme"]

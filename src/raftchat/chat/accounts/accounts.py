@@ -253,7 +253,7 @@ class AccountLocked(NamedTuple):
 
 
 class OwnPasswordChanged(NamedTuple):
-    """An event."""
+    """An event: a person has changed their own password."""
 
     account: int
     entry: Entry
@@ -521,7 +521,7 @@ class Accounts(Part):
         return refusal
 
     def lock(self, state: ChatState, entry: Entry, given: Disable | Delete) -> str | None:
-        """Like `apply`, but it tells `AccountLocked`."""
+        """Disable or delete an account, and send `AccountLocked` if it was enabled. Return the refusal, or None."""
         was_enabled = given.account in self._by_id and not self._by_id[given.account].disabled
         if (refusal := self.apply(entry, given)) is None and was_enabled:
             state.tell(AccountLocked(given.account, entry))

@@ -83,7 +83,7 @@ def present_layout(state: ChatState, layout: list[_Fields], writer: int) -> list
 def _renamed_layout(
     layout: list[_Fields], text_of: Callable[[str], str], listed: Callable[[list[str]], list[str]]
 ) -> list[_Fields]:
-    """A layout names people in the mentions of its Markdown, and as the first choice of a menu of people."""
+    """Return a layout with new names in the mentions of its Markdown, and in the presets of its menus of people."""
     blocks = [dict(block) for block in layout]
     for block in blocks:
         if block["Type"] != "input" and "@" in block.get("Text", ""):

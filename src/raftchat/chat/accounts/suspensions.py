@@ -116,7 +116,7 @@ class Suspensions(Part):
 
     @on(AccountLocked)
     def _suspend_of_leaver(self, state: ChatState, locked: AccountLocked) -> None:
-        """A leaver may have kept these tokens, and chose the addresses that get messages."""
+        """Suspend what a leaver set up for the team: they may have kept its tokens, and they chose its addresses."""
         if rules.RESET_SUSPENDS_GRANTS.holds(state):
             self._hold(state, locked.entry, locked.account, list(_for_team(state, locked.account)))
 

@@ -25,7 +25,7 @@ _MOVED_FROM = "move sign-on from "
 
 
 def with_present_names(state: ChatState, record: AuditRecord) -> AuditRecord:
-    """Return the record with the present name of each account. That of a rename keeps the two names that it links."""
+    """Return the record with the present name of each account. A rename's record keeps its old and new name."""
     if not state.renames:
         return record
 

@@ -47,7 +47,7 @@ KIND_HANDOVER = 161
 ITEMS_MAX = 100
 """The most hooks, reminders or tasks that one entry hands over, of each kind."""
 ADMINISTRATORS = 0
-"""In place of an heir: they are to be told what a disabled or deleted account has left."""
+"""The heir ID of a notice to all administrators, about what a disabled or deleted account has left."""
 
 _Ids = Annotated[list[Positive], msgspec.Meta(max_length=ITEMS_MAX)]
 

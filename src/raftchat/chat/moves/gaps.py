@@ -16,7 +16,7 @@ GAP = set_marks(())
 
 
 def ends_with_gap(source: Source, runs: Sequence[Run], last_index: int) -> bool:
-    """`runs`: the scan of a range that ends at `last_index`. Raises the log's read errors."""
+    """Whether the entry `last_index`, at which the scanned `runs` end, is a gap. Raises the log's read errors."""
     if not any(run.kind == GAP.kind and run.indexes[-1] == last_index for run in runs):
         return False
     (entry,) = source.entries(last_index, last_index)

@@ -34,9 +34,9 @@ KIND_LINE = 164
 EVERYBODY = 0
 """In place of an account, for a line that concerns all accounts."""
 NEWS_MS = 30 * 86_400_000
-"""For this long, a line may be news to those who can read it."""
+"""How long a line counts as new, because its readers may not have seen it yet."""
 _KINDS_MAX = 256
-"""An imported line's slot is this plus its entry's index. Any other's is its kind, plus perhaps this times its `by`."""
+"""An upper bound of `LineKind`. Slots above it tell imported lines, and those of different actors, apart."""
 
 
 class LineKind(IntEnum):

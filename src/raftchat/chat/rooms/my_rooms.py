@@ -234,7 +234,7 @@ class MyRooms(TablePart, RecordRows):
         return None
 
     def list_opened(self, state: ChatState, entry: Entry, people: Iterable[int]) -> str | None:
-        """Let an empty private room count as created as it becomes public, with its members. Returns why not."""
+        """Keep an empty private room listed as it becomes public, and join its members. Return the refusal, or None."""
         if not self._may_create(state, entry.key):
             return "too_many_rooms"
         self._appear(entry.key, entry.index)

@@ -99,7 +99,7 @@ class Signs(Part):
                 state.lines.add(state, key, entry, kind, by, (account,), as_admin=True, is_per_actor=True)
 
     def note_all(self, state: ChatState, entry: Entry) -> None:
-        """Note the ways into private rooms that are older than lines."""
+        """At the upgrade, write lines for the passwords, tokens and hooks that already lead into private rooms."""
         for account in sorted(state.accounts.by_id):
             for key in _rooms_of(state, account):
                 self.note_ways_in(state, key, entry, (account,))

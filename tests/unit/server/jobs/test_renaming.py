@@ -33,7 +33,7 @@ from tests.support.waiting import wait_for
 
 _LISTS = ("/rooms", "/me", "/team", "/users", "/people", "/audit", "/hooks", "/invites")
 _FILES = ("/data", "/transcript")
-"""Downloads, which the page does not show."""
+"""The routes of downloads. The search for a former name skips them, since the page does not show their content."""
 
 
 class Registry(Office):
@@ -298,7 +298,7 @@ def test_a_post_keeps_a_former_name_if_the_present_one_would_make_it_too_long(te
     assert [(each["Message"], each["Mentions"]) for each in team.page()] == [(text, ["noor"])]
 
 
-def test_a_bots_layout_follows_in_its_mentions_and_its_chosen_people(team):
+def test_rename_updates_the_mentions_and_preset_people_of_a_bots_layout(team):
     def layout(name):
         chosen = {"Type": "people", "Name": "who", "Initial": [name]}
         return [{"Type": "text", "Text": f"@{name} asks, says yan"}, {"Type": "controls", "Controls": [chosen]}]

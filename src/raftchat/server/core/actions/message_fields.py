@@ -81,7 +81,7 @@ def _keeps_unread(state: ChatState, session: Session | None, room: bytes, reply:
 
 
 def present_draft(services: Services, session: Session | None, draft: Draft) -> Draft:
-    """Return the draft with present names where it mentions former ones, as programs and old habits do."""
+    """Return the draft with each mention of a former name replaced by the present one."""
     state, writer = services.replica.state, session.account.id if session else 0
     if not state.renames or len(draft.text) > (size_max_bytes := services.config.message_size_max_bytes):
         return draft

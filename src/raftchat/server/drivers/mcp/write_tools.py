@@ -122,7 +122,7 @@ async def _set_task(context: Context, wish: _SetTask, writer: Writer) -> Json:
 
 
 async def _move(context: Context, wish: _Move, writer: Writer) -> Json:
-    """Text in a room can instruct a model. So it gets no administrator's right, and cannot agree to more readers."""
+    """Move a message, but not as an administrator or to new readers, because text in a room can instruct a model."""
     room, target = await room_named(context, wish.room), await room_named(context, wish.to_room)
     try:
         there = await move(

@@ -354,7 +354,7 @@ def test_only_an_administrator_resumes_a_restored_incoming_hook(office: Office) 
         assert office.send(hook, text=str(enabled))["Message"] == str(enabled)
 
 
-def test_hooks_outlast_a_rename_of_their_creator_which_calls_none(office: Office) -> None:
+def test_renaming_a_hooks_creator_keeps_the_hook_and_does_not_fire_it(office: Office) -> None:
     office.ask("POST", "/rooms/ops", office.yan, {"Message": "before the hook"}).raise_for_status()
     incoming = office.hook()
     office.outgoing()

@@ -338,6 +338,6 @@ def test_renamed_account_keeps_its_sign_on_and_nobody_else_gets_its_former_name(
     assert who(office.person("2", **claims | {"email": "other@example.org"})) == "ann-2"
 
 
-def test_renamed_account_with_a_password_gets_no_second_one_under_its_former_name(office: Office) -> None:
+def test_sign_on_creates_no_second_account_under_a_renamed_accounts_former_name(office: Office) -> None:
     office.commit(rename(who(with_password(office, "bob"), "ID"), "robert", ROOT))
     assert code_of(office.sign_on(office.browser(), "1", preferred_username="bob")) == "sign_on_has_account"

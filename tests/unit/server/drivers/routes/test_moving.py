@@ -152,7 +152,7 @@ def test_a_move_needs_the_right_to_the_message_and_to_the_target(team: Movers) -
     ]
 
 
-def test_an_author_takes_the_replies_of_others_only_where_these_keep_them_and_the_author_gains_no_power(
+def test_author_moves_others_replies_only_to_a_room_that_they_can_read_and_the_author_does_not_own(
     team: Movers,
 ) -> None:
     root, alone = team.write(team.yan, "question"), team.write(team.yan, "soliloquy")

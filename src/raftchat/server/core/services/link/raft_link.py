@@ -129,7 +129,7 @@ class RaftLink(PostLink, asyncio.Protocol):
     # What the routes ask for
 
     def propose_after(self, before: bytes, record: bytes, resolve: Callable[[Outcome], None]) -> None:
-        """Propose both at once, in their own batch, so that no entry comes between them. `resolve` is the second's."""
+        """Propose two entries in one batch, so that none comes between them. `resolve` gets the second's outcome."""
         if self.connected:
             self._propose([before, record], [lambda outcome: None, resolve], [b"", b""], len(before) + len(record))
         else:
