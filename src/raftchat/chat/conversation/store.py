@@ -370,8 +370,9 @@ class Conversation(TablePart):
         self._add(changed, REMOVAL, 0)
 
     def _take_away(self, changed: Changed, tag: int, other: int) -> None:
-        self._remove(self.rooms[changed.key], changed.id, tag, other)
+        # The new stamp comes first: removing the row with the highest stamp would read all others to find the next.
         self._add(changed, REMOVAL, 0)
+        self._remove(self.rooms[changed.key], changed.id, tag, other)
 
     def _remove(self, room: int, message_id: int, tag: int, other: int) -> None:
         self.rows.cut(room, message_id, (tag, other), (tag, other + 1))
