@@ -255,11 +255,12 @@ class Events:
         if note.what == "deleted":
             previous = {"type": "message", "text": "", "ts": ts}
             return self._hidden(room, "message_deleted") | {"deleted_ts": ts, "previous_message": previous}
-        if (served := self._served(room, note.message)) is None:
-            return None
         if note.what == "mentioned":
-            return self._mention(room, served)
-        author = self._shapes.author(served).get("user")
+            return (served := self._served(room, note.message)) and self._mention(room, served)
+        # The served message would list everybody who has reacted, once for each reaction.
+        if (stored := self._replica.stored_fields(room, note.message)) is None:
+            return None
+        author = self._shapes.author(stored | {"ID": note.message}).get("user")
         return {
             "type": "reaction_added" if note.what == "reacted" else "reaction_removed",
             "user": user,

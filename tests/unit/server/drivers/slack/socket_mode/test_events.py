@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from unittest.mock import Mock
 
 import pytest
 from websockets.exceptions import ConnectionClosed, InvalidStatus
@@ -10,6 +11,7 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus
 from raftchat.chat.bots import bot_places
 from raftchat.chat.bots.bot_passes import TICKET_MS, IssuePass
 from raftchat.chat.bots.bot_places import KEPT_MS, Connect
+from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.events import Restored
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
@@ -64,6 +66,18 @@ def test_each_kind_of_event_has_slacks_shape(office: Office) -> None:
         assert event_of(socket.next()).items() >= joined.items()
         office.slack("chat.postMessage", channel=office.hall, text="own")
         assert event_of(socket.next())["bot_id"] == ids.bot_id(office.bot.id)
+
+
+def test_reaction_event_names_the_author_without_rendering_all_reactions(
+    office: Office, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with office.connect() as socket:
+        message = office.write("hi")
+        socket.next()
+        monkeypatch.setattr(Conversation, "decorated", rendering := Mock(side_effect=lambda key, page, name_of: page))
+        office.change("PUT", f"{message}/reactions/👍")
+        assert event_of(socket.next())["item_user"] == ids.user_id(office.account("zoe"))
+    rendering.assert_not_called()
 
 
 def test_what_happens_while_it_is_away_comes_in_order_also_after_compaction(office: Office) -> None:
