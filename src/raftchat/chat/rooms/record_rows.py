@@ -76,6 +76,11 @@ class RecordRows:
         """Those with a stored record of a room."""
         return [row[0] for row in self._in_room.scan(key)]
 
+    def joined_by_account(self, key: bytes) -> dict[int, bool]:
+        """`joined` of each stored record of a room."""
+        get = self._records.get
+        return {account: row[0] == 1 for (account,) in self._in_room.scan(key) if (row := get(account, key))}
+
     def hear_all(self, key: bytes) -> list[int]:
         """The accounts whose `notify` is `all` for a room."""
         return [row[0] for row in self._hears_all.scan(key)]

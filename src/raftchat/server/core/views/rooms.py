@@ -10,7 +10,7 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.attention.rule import notify_in
 from raftchat.chat.compact_json import compact_json
 from raftchat.chat.rooms.room import Room
-from raftchat.chat.rooms.visibility import is_in_room
+from raftchat.chat.rooms.roster import Roster
 from raftchat.chat.settings.declared import RoomSettings
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.read_queue import Requester
@@ -70,13 +70,18 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
     return shown
 
 
-def people_in(services: Services, session: Session | None, key: bytes) -> list[Account]:
-    """Those who joined a public room and whom the session sees, or a private one's members. None is disabled."""
+def roster_of(services: Services, session: Session | None, key: bytes | None = None) -> Roster:
+    """The enabled accounts that the session sees. `key`: the only room that it will be asked about."""
     state = services.replica.state
-    accounts, private = state.accounts.by_id, state.access.rooms.get(key)
+    accounts, private = state.accounts.by_id, state.access.rooms.get(key or b"")
     seen = services.visibility.people(session)
     ids = private.members if private else accounts if seen is None else seen
-    return [accounts[id] for id in ids if is_in_room(state, id, key) and not accounts[id].disabled]
+    return Roster(state, [id for id in ids if not accounts[id].disabled])
+
+
+def people_in(services: Services, session: Session | None, key: bytes) -> list[Account]:
+    """Those who joined a public room and whom the session sees, or a private one's members. None is disabled."""
+    return [*map(services.replica.state.accounts.by_id.__getitem__, roster_of(services, session, key).ids(key))]
 
 
 def is_recent(services: Services, key: bytes) -> bool:

@@ -13,9 +13,12 @@ import pytest
 from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.messages.orphans import forget_orphans
+from raftchat.chat.rooms.my_rooms import MyRooms
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
+from raftchat.server.core.services.read_queue import ReadQueue
 from raftchat.server.drivers.slack import shapes
+from raftchat.server.drivers.slack.methods import conversations
 from raftchat.server.drivers.slack.web_api import METHODS
 from tests.support.rest import bearer
 from tests.support.server.fake_raft import TIME_MS
@@ -367,6 +370,28 @@ def test_rooms_are_listed_by_type_joined_left_and_given_a_topic(space: Workspace
     topic = f"On call: <@{zoe}> &amp; <@{yan}>"
     assert bot.conversations_setTopic(channel=space.hall, topic=topic)["channel"]["topic"]["value"] == topic
     assert space.ask("GET", "/rooms/hall/topic").json() == {"Topic": "On call: @zoe & @yan"}
+
+
+def test_a_list_of_rooms_counts_members_without_asking_for_each_account(space: Workspace, monkeypatch) -> None:
+    space.room("lab")
+    for number in range(20):
+        space.commit(register(f"person{number}", "hash"))
+    space.client(space.yan).conversations_leave(channel=space.hall)
+    asked, record = set(), MyRooms.record
+    monkeypatch.setattr(MyRooms, "record", lambda mine, account, key: asked.add(account) or record(mine, account, key))
+    channels = space.bot.conversations_list()["channels"]
+    assert asked == {space.account("robot")}
+    assert len(channels) == 2
+    for channel in channels:
+        assert channel["num_members"] == len(space.bot.conversations_members(channel=channel["id"])["members"]) > 20
+
+
+def test_a_long_list_of_rooms_takes_several_turns_in_the_queue(space: Workspace, monkeypatch) -> None:
+    rooms, turns, run = [space.hall, space.room("lab"), space.room("yard")], [], ReadQueue.run
+    monkeypatch.setattr(conversations, "_ROOMS_PER_TURN", 2)
+    monkeypatch.setattr(ReadQueue, "run", lambda *arguments: turns.append(arguments) or run(*arguments))
+    assert [channel["id"] for channel in space.bot.conversations_list()["channels"]] == rooms
+    assert len(turns) == 3  # One finds the rooms.
 
 
 @pytest.mark.slow

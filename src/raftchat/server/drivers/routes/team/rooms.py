@@ -3,9 +3,7 @@ private room, not even its topic."""
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from collections import Counter
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from typing import Annotated
 
 import msgspec
@@ -13,6 +11,7 @@ from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.rooms.roster import Roster
 from raftchat.chat.rooms.trash import message_count
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.usage import day_of, day_text
@@ -65,43 +64,17 @@ async def _get_team_rooms(services: Services, request: Request) -> Response:
 async def _rooms(services: Services, request: Request) -> AsyncIterator[TeamRoom]:
     """Yield all rooms but direct ones and the trash. Raises Problem if the caller stops being an administrator."""
     slices, state = TimeSlices(services.clock_s), services.replica.state
-    count_public = await _public_counter(state, slices)
+    people = Roster(state, (id for id, each in state.accounts.by_id.items() if not each.disabled and not each.is_bot))
     for key in sorted(
         (state.rooms.keys() | state.my_rooms.created.keys() | state.access.rooms.keys()) - state.directs.people.keys()
     ):
         await slices.pause_if_due()
         administrator(services, caller_of(request.scope))
         if state.is_listed(key) and key not in state.trash.rooms and not state.access.is_vacant(key):
-            yield _shown(state, key, count_public)
+            yield _shown(state, key, people)
 
 
-async def _public_counter(state: ChatState, slices: TimeSlices) -> Callable[[bytes], int]:
-    """Return a function that counts the people in a public room, as `is_in_room` would.
-
-    Asking for each person and room takes seconds in a large team. So it counts those who are in a room by default, and
-    corrects that by the stored records.
-    """
-    records, corrections, first_records = state.my_rooms, Counter[bytes](), list[float]()
-    for id in list(state.accounts.by_id):
-        await slices.pause_if_due()
-        if not _is_counted(state, id):
-            continue
-        if id in state.externals.rooms:
-            corrections.update(key for key in state.externals.rooms[id] if records.record(id, key).joined)
-            continue
-        first_records.append(first := records.first_record.get(id, float("inf")))
-        for key, record in records.of(id):
-            corrections[key] += record.joined - (records.appeared.get(key, 0) < first)
-    first_records.sort()
-    return lambda key: len(first_records) - bisect_right(first_records, records.appeared.get(key, 0)) + corrections[key]
-
-
-def _is_counted(state: ChatState, id: int) -> bool:
-    account = state.accounts.by_id.get(id)
-    return account is not None and not account.disabled and not account.is_bot
-
-
-def _shown(state: ChatState, key: bytes, count_public: Callable[[bytes], int]) -> TeamRoom:
+def _shown(state: ChatState, key: bytes, people: Roster) -> TeamRoom:
     private, settings, room = state.access.rooms.get(key), state.room_settings.get(key), state.room(key)
     owners = map(state.accounts.by_id.__getitem__, state.owners_of(key))
     return TeamRoom(
@@ -110,7 +83,7 @@ def _shown(state: ChatState, key: bytes, count_public: Callable[[bytes], int]) -
         settings.archived,
         settings.announcements,
         sorted(owner.name for owner in owners if not owner.disabled),
-        count_public(key) if private is None else sum(_is_counted(state, id) for id in private.members),
+        people.count(key),
         message_count(state, key),
         settings.title or UNSET,
         UNSET if room is None else day_text(day_of(room.last_time_ms)),

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from functools import partial
 from heapq import nsmallest
+from itertools import batched
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.chat.rooms.aliases import address
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.my_rooms import Mark
+from raftchat.chat.rooms.roster import Roster
 from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.chat.text import room_key
 from raftchat.server.core.access.commits import commit_account_change
@@ -23,7 +27,7 @@ from raftchat.server.core.actions.rooms import (
     set_topic,
 )
 from raftchat.server.core.services.time_slices import TimeSlices
-from raftchat.server.core.views.rooms import page_of_rooms, people_in
+from raftchat.server.core.views.rooms import page_of_rooms, people_in, roster_of
 from raftchat.server.drivers.slack import ids
 from raftchat.server.drivers.slack.conversion import to_message
 from raftchat.server.drivers.slack.cursors import cursor_of, limit_of, next_cursor
@@ -34,6 +38,8 @@ from raftchat.server.drivers.slack.web_api import Call, method
 
 _TYPES = {"public_channel": "channel", "private_channel": "group", "im": "im", "mpim": "mpim"}
 _STEP = 1000
+_ROOMS_PER_TURN = 100
+"""A longer page takes several turns in the queue, so that people's lists of rooms do not wait for all of it."""
 _INVITED_MAX = 1000
 _NOT_FOR_THIS_TYPE = "method_not_supported_for_channel_type"
 
@@ -58,20 +64,30 @@ async def _page_of_channels(call: Call, member: int) -> Json:
             return False
         return ids.channel_type(state, room) in types and services.visibility.sees(call.session, room)
 
-    async def find(slices: TimeSlices) -> tuple[dict[bytes, Json], str | None]:
-        found, after, more = dict[bytes, Json](), cursor, True
+    async def find(slices: TimeSlices) -> tuple[list[bytes], str | None]:
+        found, after, more = list[bytes](), cursor, True
+        state.my_rooms.read_ahead(member or call.session.account.id)
         while more:
             rooms, more = page_of_rooms(services, call.session, _STEP, after, "")
             for room in rooms:
                 if is_wanted(key := room.key):
                     if len(found) == limit:
                         return found, after
-                    found[key] = _channel(call, key)
+                    found.append(key)
                 after = room.name
                 await slices.pause_if_due()
         return found, None
 
-    found, last = await call.queued(services.lists, find)
+    async def show(rooms: Sequence[bytes], slices: TimeSlices) -> None:
+        roster = roster_of(services, call.session)
+        for room in rooms:
+            if services.visibility.sees(call.session, room):
+                found[room] = _channel(call, room, roster)
+            await slices.pause_if_due()
+
+    (wanted, last), found = await call.queued(services.lists, find), dict[bytes, Json]()
+    for rooms in batched(wanted, _ROOMS_PER_TURN, strict=False):
+        await call.queued(services.lists, partial(show, rooms))
     channels = [shown for room, shown in found.items() if services.visibility.sees(call.session, room)]
     return {"channels": channels, **next_cursor(last)}
 
@@ -226,7 +242,7 @@ def _is_member(call: Call, room: bytes) -> bool:
     return is_in_room(call.services.replica.state, call.session.account.id, room)
 
 
-def _channel(call: Call, room: bytes) -> Json:
+def _channel(call: Call, room: bytes, roster: Roster | None = None) -> Json:
     """Raises SlackError if the caller has lost the room while a change was committed."""
     state, me = call.services.replica.state, call.session.account.id
     if not call.services.visibility.sees(call.session, room):
@@ -265,5 +281,5 @@ def _channel(call: Call, room: bytes) -> Json:
         "topic": {"value": call.shapes.text(state.topics.text(room)), "creator": "", "last_set": 0},
         "purpose": {"value": escaped(settings.title or "") if settings else "", "creator": "", "last_set": 0},
         "previous_names": [address(title) for title in state.aliases.of(room)],
-        "num_members": len(people_in(call.services, call.session, room)),
+        "num_members": (roster or roster_of(call.services, call.session, room)).count(room),
     }
