@@ -58,6 +58,9 @@ _TOKENS = (
 )
 # Looking at the first character alone passes ordinary words several times as fast.
 _TOKEN = lazy_pattern(rf"(?=[-\\_^>*.%`\[<~\n;/\x22']|[A-Za-z]:|http|www)(?:{'|'.join(_TOKENS)})")
+INLINE_SIGNS = r"\\*_~`"
+"""As the inside of a character class. Every token that `rewritten` changes has one of them, or `://`."""
+_INLINE_SIGN = lazy_pattern(f"[{INLINE_SIGNS}]")
 _IN_WORD = lazy_pattern(r"(?<=[A-Za-z0-9])\*+(?=[A-Za-z0-9])(?P<rest_of_word>[^\W_]{1,20}\*)?")
 _BEFORE_BLOCK_ESCAPE = lazy_pattern(r"^ *(?:(?=\\[-+#>|])|[0-9]+(?=\\[.)] ))", re.MULTILINE)
 """The web client looks behind for this, which Python cannot."""
@@ -167,6 +170,8 @@ def rewritten(text: str, edge: Callable[[str], str], verbatim: Callable[[re.Matc
     `edge` gets the marks that begin or end a span, such as `**`. `verbatim` gets the match and the text of code, a link
     or an escaped `@`.
     """
+    if "://" not in text and not _INLINE_SIGN.search(text):
+        return text
     block_escapes = {found.end() for found in _BEFORE_BLOCK_ESCAPE.finditer(text)} if "\\" in text else set()
     parts: list[str] = []
     openers: list[tuple[_Run, int]] = []

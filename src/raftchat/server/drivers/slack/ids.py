@@ -57,6 +57,7 @@ def team_id(cluster_id: str) -> str:
     return encoded("T", int.from_bytes(sha256(cluster_id.encode()).digest()[:6]))
 
 
+@lru_cache(maxsize=8192)
 def user_id(account: int) -> str:
     return encoded("U", account)
 

@@ -12,13 +12,14 @@ from itertools import islice
 from typing import NamedTuple
 
 from raftchat.chat.conversation.markdown import HEADING, QUOTE, code_and_lines
-from raftchat.chat.conversation.markdown_inline import label_of, rewritten
+from raftchat.chat.conversation.markdown_inline import INLINE_SIGNS, label_of, rewritten
 from raftchat.chat.conversation.mentions import Finder
 
 _GROUPS = {"here": "<!here>", "all": "<!channel>"}
 _SPANS = {"**": "*", "__": "*", "*": "_", "_": "_", "~~": "~"}
 _ROOM = re.compile(r"(?<![\w/&#])#(\w+(?:[.-]+\w+)*)")
 """As in web/text/room-names.js."""
+_SIGN = re.compile(rf"[{INLINE_SIGNS}>#@\0]")
 _ROOMS_MAX = 100
 _QUOTE_DEPTH_MAX = 6
 
@@ -34,6 +35,11 @@ class Names(NamedTuple):
 
 def escaped(text: str) -> str:
     return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
+
+
+def is_plain(markdown: str) -> bool:
+    """True only if `to_mrkdwn` would just escape the text, as it does most. That is many times cheaper to find out."""
+    return "://" not in markdown and not _SIGN.search(markdown)
 
 
 def to_mrkdwn(markdown: str, names: Names) -> str:
@@ -111,7 +117,7 @@ class _Writer:
 
     def _with_channels(self, text: str) -> str:
         pieces, end = list[str](), 0
-        for tag in islice(_ROOM.finditer(text), _ROOMS_MAX):
+        for tag in islice(_ROOM.finditer(text), _ROOMS_MAX) if "#" in text else ():
             if (channel := self._names.channel(tag[1])) is not None:
                 pieces += escaped(text[end : tag.start()]), f"<#{channel}|{tag[1]}>"
                 end = tag.end()

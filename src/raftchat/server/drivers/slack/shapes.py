@@ -16,7 +16,7 @@ from raftchat.chat.files.attachments import Attachment
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.slack_ts import message_ts, ts_of
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.mrkdwn import Names, escaped, to_mrkdwn
+from raftchat.server.drivers.slack.mrkdwn import Names, escaped, is_plain, to_mrkdwn
 from raftchat.server.drivers.slack.short_names import emoji_name
 from raftchat.slack_text.elements import objects_in
 from raftchat.slack_text.text_block import is_verbatim, text_block
@@ -31,12 +31,12 @@ No index has the authors of a thread, so each reply costs a read of the log.
 """
 _REPLY_USERS_MAX = 5
 """How many authors `reply_users` lists, as at Slack."""
-_EPOCH = datetime.fromtimestamp(0, UTC)
+_EPOCH, _MILLISECOND = datetime.fromtimestamp(0, UTC), timedelta(milliseconds=1)
 
 
 def time_ms_of(served: str) -> int:
     """Of a `PostedAt` or an `EditedAt`."""
-    return (datetime.fromisoformat(served) - _EPOCH) // timedelta(milliseconds=1)
+    return (datetime.fromisoformat(served) - _EPOCH) // _MILLISECOND
 
 
 def source_of(members: Json) -> Json:
@@ -126,6 +126,8 @@ class Shapes:
 
     def parts(self, served: Json, text: str) -> Json:
         """`blocks`, `attachments` and `metadata` as they were given, and the `text` that came with them."""
+        if "Source" not in served and "Streaming" not in served:
+            return {"blocks": [text_block(text)]} if text else {}
         source = source_of(served)
         parts: Json = {name: source[name] for name in ("blocks", "attachments", "metadata") if name in source}
         if "Streaming" in served:
@@ -180,6 +182,8 @@ class Shapes:
 
     def text(self, markdown: str) -> str:
         """As mrkdwn, with the IDs of people, and of the rooms that the reader sees."""
+        if is_plain(markdown):
+            return escaped(markdown)
         accounts = self.services.replica.state.accounts
         return to_mrkdwn(markdown, Names(self._user, self._channel, accounts.begins_name))
 

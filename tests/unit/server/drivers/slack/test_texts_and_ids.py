@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import re
+import string
 from random import Random
 
 import emoji
 import pytest
 
+from raftchat.chat.conversation import markdown_inline
 from raftchat.chat.conversation.emoji_names import emoji_of, usual_form
 from raftchat.chat.state import ChatState
 from raftchat.server.core.views.slack_ts import ts_of
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.mrkdwn import Names, to_mrkdwn
+from raftchat.server.drivers.slack.mrkdwn import Names, escaped, is_plain, to_mrkdwn
 from raftchat.server.drivers.slack.short_names import emoji_name
 from raftchat.slack_text.message import markdown_of
 
@@ -87,6 +89,24 @@ def test_a_message_is_the_same_after_the_way_to_mrkdwn_and_back() -> None:
     for seed in range(500):
         markdown = written(Random(seed))
         assert markdown_of({"text": to_mrkdwn(markdown, NAMES)}, USERS, CHANNELS) == markdown, seed
+
+
+def test_a_text_that_counts_as_plain_is_one_that_the_whole_conversion_only_escapes(monkeypatch) -> None:
+    monkeypatch.setattr(markdown_inline, "_INLINE_SIGN", re.compile(""))  # Else `rewritten` has a shortcut too.
+    around = (
+        "{0}ann",
+        "{0} a",
+        "{0}a{0}",
+        "{0}{0}a{0}{0}",
+        "{0}{0}{0}\na\n{0}{0}{0}",
+        "a\n{0} b",
+        "{0}- a",
+        "[a]({0})",
+    )
+    signs = (*string.punctuation, *string.whitespace, "\0", "1.", "https://a.org", "www.a.org", "C:", "\u2028")
+    plain = [text for form in around for sign in signs if is_plain(text := form.format(sign))]
+    assert len(plain) > 200
+    assert [to_mrkdwn(text, NAMES) for text in plain] == [escaped(text) for text in plain]
 
 
 @pytest.mark.slow
