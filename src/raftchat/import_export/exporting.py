@@ -6,8 +6,11 @@ import heapq
 import logging
 import os
 import shutil
-from collections.abc import Callable, Iterator
+from bisect import bisect_right
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
+from functools import cache, lru_cache, partial
+from operator import itemgetter
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -23,7 +26,7 @@ from raftchat.backup.uploaded_files import LATE, copied_files
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.errors import EntryFailed, NewerState
 from raftchat.chat.events import AccountExported, Exported, MessageExported, RoomExported, TeamExported
-from raftchat.chat.messages.rendering import render_messages
+from raftchat.chat.messages.rendering import name_json, render_messages
 from raftchat.chat.rooms.lines import account_key
 from raftchat.chat.rooms.visibility import people_seen_by
 from raftchat.chat.settings.declared import PersonSettings, RoomSettings, TeamSettings
@@ -41,7 +44,10 @@ from raftchat.import_export.passwords import private_opener
 
 log = logging.getLogger(__name__)
 
-_IDS_AT_ONCE = 256
+_BATCH_ENTRIES_MAX = 8192
+_BATCH_BYTES = 4 << 20
+"""The messages of one stretch of the log are rendered together. It has about this size, if they are of average size."""
+_NAMES_CACHED_MAX = 1 << 16
 
 
 class Written(NamedTuple):
@@ -198,6 +204,8 @@ class _Export:
         self._key_set = readable_rooms(state, account, is_whole=self._is_whole)
         self._keys = sorted(self._key_set)
         self._messages = 0
+        self._name_of = cache(partial(name_json, state))
+        self._named = lru_cache(_NAMES_CACHED_MAX)(state.accounts.named)
         self._orphaned: set[int] = set()
         """The threads so far whose first message is gone."""
         self._purged: set[int] = set()
@@ -222,7 +230,9 @@ class _Export:
         state = self._state
         head = {"Export": VERSION, "ReservedNames": list(self._reserved_names()), "LeftOut": self.left_out}
         keys = [key for key in self._keys if key in state.rooms]
-        messages = sum(self._count(key, after) for key in keys)
+        total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
+        span = min(_BATCH_ENTRIES_MAX, 1 + _BATCH_BYTES * total // max(1, size_bytes))
+        messages = sum(self._count(key, after, span) for key in keys)
         head |= {"Covers": (after, state.applied_index), "Messages": messages, "Partial": not self._is_whole}
         team = self._line(TeamExported(head, self._is_whole, self._copy))
         yield {name: value for name, value in team.items() if name != "Groups" or self._people is None}
@@ -232,14 +242,17 @@ class _Export:
         for key in self._keys:
             room = self._line(RoomExported({"Room": key.decode()}, self._is_whole, self._copy, key))
             yield room | self._lines_of(key)
-        total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
         done = 0
         on_progress(0, size_bytes)
-        for done, (id, key) in enumerate(heapq.merge(*map(self._ids, keys)), 1):
-            if id > after and not state.changes.is_deleted(id):
-                yield from self._message(key, id)
-            if done % 1000 == 0 or done == total:
-                on_progress(size_bytes * done // total, size_bytes)
+        for batch in self._batches(keys, span):
+            posts = [(post["ID"], key, post) for key, ids in batch for post in self._posts(key, ids, after)]
+            for id, key, post in sorted(posts, key=itemgetter(0)):
+                if state.purges.by_id and self._waits_for_purge(post):
+                    self._purged.add(id)  # An import would keep it for good.
+                else:
+                    yield self._message(key, id, post)
+            done += sum(len(ids) for _, ids in batch)
+            on_progress(size_bytes * done // max(1, total), size_bytes)
         if done != total:
             raise CorruptFile("log", f"it holds {done} of {total} messages; `raft-chat verify` tells more")
 
@@ -268,27 +281,40 @@ class _Export:
         settings = _SETTINGS.get(type(exported), ())
         return {name: value for name, value in exported.line.items() if value or name in settings}
 
-    def _ids(self, key: bytes) -> Iterator[tuple[int, bytes]]:
-        after = self._state.rooms[key].floor - 1
-        while ids := self._reader.above(key, after, _IDS_AT_ONCE, self._state.applied_index):
-            yield from ((id, key) for id in ids)
-            after = ids[-1]
+    def _batches(self, keys: list[bytes], span: int) -> Iterator[list[tuple[bytes, Sequence[int]]]]:
+        """Yield the IDs of these rooms' messages, by room, for one stretch of `span` entries after the other."""
+        above, end = self._reader.above, self._state.applied_index
+        waiting = sorted((id, key) for key in keys for id in above(key, self._state.rooms[key].floor - 1, 1, end))
+        while waiting:  # A heap of each room's next message.
+            last, batch = min(end, waiting[0][0] + span - 1), list[tuple[bytes, Sequence[int]]]()
+            while waiting and waiting[0][0] <= last:
+                first, key = heapq.heappop(waiting)
+                batch.append((key, above(key, first - 1, span, last)))
+                for id in above(key, last, 1, end):
+                    heapq.heappush(waiting, (id, key))
+            yield batch
 
-    def _count(self, key: bytes, after: int) -> int:
+    def _count(self, key: bytes, after: int, span: int) -> int:
         """Count the lines of a room's messages in advance, so that an import notices a cut file."""
-        ids = (id for id, _ in self._ids(key) if id > after and not self._state.changes.is_deleted(id))
-        return sum(not self._state.purges.by_id or self._post(key, id) is not None for id in ids)
+        count, last = 0, max(after, self._state.rooms[key].floor - 1)
+        while ids := self._reader.above(key, last, span, self._state.applied_index):
+            if self._state.purges.by_id:
+                count += sum(not self._waits_for_purge(post) for post in self._posts(key, ids, after))
+            else:
+                count += len(self._state.changes.undeleted_among(key, ids))
+            last = ids[-1]
+        return count
 
-    def _post(self, key: bytes, id: int) -> dict[str, Any] | None:
-        """Return a message as the API serves it, or None if it waits for a purge."""
-        (post,) = orjson.loads(render_messages(self._state, self._reader, key, [id]))
-        return None if any(purge.covers(id, post) for purge in self._state.purges.by_id.values()) else post
+    def _posts(self, key: bytes, ids: Sequence[int], after: int) -> list[dict[str, Any]]:
+        """Return those of a room's messages that are above `after` and not deleted, as the API serves them."""
+        live = self._state.changes.undeleted_among(key, ids[bisect_right(ids, after) :])
+        return orjson.loads(render_messages(self._state, self._reader, key, live, self._name_of)) if live else []
 
-    def _message(self, key: bytes, id: int) -> Iterator[dict[str, Any]]:
-        """Yield a message's line. One that waits for a purge has none, because an import would keep it for good."""
-        if (post := self._post(key, id)) is None:
-            self._purged.add(id)
-            return
+    def _waits_for_purge(self, post: dict[str, Any]) -> bool:
+        return any(purge.covers(post["ID"], post) for purge in self._state.purges.by_id.values())
+
+    def _message(self, key: bytes, id: int, post: dict[str, Any]) -> dict[str, Any]:
+        """Return a message's line."""
         line = {"RoomName": key.decode(), **post}
         if key in self._state.access.rooms:  # The line stays private, also if it is imported without its room's.
             line["Private"] = True
@@ -296,14 +322,14 @@ class _Export:
             self._correct_dates(id, line)
         names = {post["User"], *post.get("Mentions", ())}
         # An import creates all accounts first, so their IDs no longer show that a name meant somebody else.
-        if later := [name for name in names if (account := self._state.accounts.named(name)) and account.id > id]:
+        if later := [name for name in names if (account := self._named(name)) and account.id > id]:
             line["Namesakes"] = sorted(later)
-        thread = self._thread_begun_by(key, id, post.get("Thread", id))
+        thread = self._thread_begun_by(key, id, post["Thread"]) if "Thread" in post else id
         if thread != id:
             line["FirstMessage"] = self._gone(key, thread)
         self._state.tell(MessageExported(line, self._is_whole, self._copy, key, id, thread))
         self._messages += 1
-        yield line
+        return line
 
     def _correct_dates(self, id: int, line: dict[str, Any]) -> None:
         """Replace the dates of a clock that was ahead. An import orders messages by date, and refuses future ones."""
@@ -332,8 +358,9 @@ class _Export:
 
     def _copy(self, digest: str, what: str) -> str:
         if digest not in self._copied:
-            self._folder.mkdir(0o700, exist_ok=True)
-            with open(self._folder / digest, "wb") as target:
+            if not self._copied:
+                self._folder.mkdir(0o700, exist_ok=True)
+            with open(os.path.join(self._folder, digest), "wb") as target:
                 if self._files.copy(digest, target):
                     target.flush()
                     os.fsync(target)
