@@ -103,9 +103,12 @@ class DirectoryWriter:
         gaps: Sequence[Gap] | None = None,
         lost_keys: Sequence[LostKeys] = (),
         without: Collection[int] = (),
+        applied: ChatState | None = None,
     ) -> None:
         """`gaps`: the known gaps of a salvaged log. None: the log must hold every message of the state.
-        `lost_keys`: those of a salvaged table. `without`: the indexes of entries to leave out."""
+        `lost_keys`: those of a salvaged table. `without`: the indexes of entries to leave out.
+        `applied`: the state after the last entry, if the caller has it. That saves the replay, and it is changed."""
+        self._applied = applied
         self._data_dir = data_dir
         self._log_directory = os.path.join(data_dir, "log")
         self._snapshots_directory = os.path.join(data_dir, "snapshots")
@@ -199,7 +202,7 @@ class DirectoryWriter:
     def _state(self) -> ChatState:
         """The state after the last entry."""
         candidate = self._candidate
-        state = ChatState()
+        state = self._applied or ChatState()
         try:
             if candidate.snapshot is not None:
                 loaded = snapshot.load(candidate.snapshot_path)
@@ -212,7 +215,7 @@ class DirectoryWriter:
                     self._mend(state)
             if candidate.tail:
                 with candidate.tail_reader(self._copy.log_directory) as reader:
-                    first_index = state.applied_index + 1
+                    first_index = candidate.snapshot_index + 1
                     if self._gaps is None:
                         advance_to = partial(advance_spilling, state, reader, directory=self._snapshots_directory)
                     else:

@@ -129,14 +129,18 @@ class FileStore:
         except FileNotFoundError:
             return None
 
-    def add(self, source: IO[bytes]) -> tuple[str, int]:
-        """Store a stream durably, in a directory that no node runs on. Returns digest and size."""
+    def add(self, source: IO[bytes], *, syncs_name: bool = True) -> tuple[str, int]:
+        """Store a stream durably, in a directory that no node runs on. Returns digest and size.
+
+        Without `syncs_name`, the caller calls `sync`, which one call does for many files.
+        """
         with contextlib.closing(NewFile(self)) as new:
             while piece := source.read(STEP_BYTES):
                 new.write(piece)
             digest = new.finish()
             self.place(new.path, digest)
-        self.sync()
+        if syncs_name:
+            self.sync()
         return digest, new.size_bytes
 
     def remove(self, digest: str) -> None:

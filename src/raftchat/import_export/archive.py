@@ -109,9 +109,9 @@ class Archive:
             except RuntimeError as error:  # A password, or an unknown compression.
                 raise BadExport(f"{self.path}: {error}; {_UNPACK}") from None
         elif "\0" not in stored:
-            path = (self._folder / stored).resolve()
-            if path.is_relative_to(self._folder) and _is_file(path):
-                return path.open("rb")
+            path = os.path.realpath(os.path.join(self._folder, stored))
+            if path.startswith(os.path.join(self._folder, "")) and _is_file(path):
+                return open(path, "rb")
         raise FileNotFoundError(errno.ENOENT, "it is not in the export")
 
     def document(self, name: str) -> Any:
@@ -210,10 +210,10 @@ def _files_below(root: Path) -> Iterator[Path]:
         yield from filter(_is_file, map(folder.joinpath, names))
 
 
-def _is_file(path: Path) -> bool:
+def _is_file(path: Path | str) -> bool:
     """Like `Path.is_file`, but raises PermissionError, so that an import does not skip an unreadable file silently."""
     try:
-        return stat.S_ISREG(path.stat().st_mode)
+        return stat.S_ISREG(os.stat(path).st_mode)
     except PermissionError:
         raise
     except OSError:

@@ -52,7 +52,8 @@ class Attention:
         """Write each thread's followers. Call it after the last message, because a reply makes its author follow."""
         log = self._log
         for (key, root), (accounts, are_all) in self._followers.items():
-            log.commit(BeginThread(root, sorted(accounts)).command(key), "followers of a thread", key.decode())
+            write = log.commit if are_all else log.append
+            write(BeginThread(root, sorted(accounts)).command(key), "followers of a thread", key.decode())
             for account, place in sorted(log.state.threads.places(key, root).items()) if are_all else ():
                 if place.following and account not in accounts:
                     log.append(

@@ -49,7 +49,8 @@ class Overlaps:
         self.superseded_by: dict[int, int] = {}
         """For an export, the latest one of the same chat, if that is another."""
         self._ends: dict[int, int] = {}
-        lacks = {(old, new): self._lacks(old, new) for old, new in staging.sources_with_equal_times()}
+        pairs = staging.sources_with_equal_times() if len(counts) > 1 else ()
+        lacks = {(old, new): self._lacks(old, new) for old, new in pairs}
         self.deleted: list[Doubtful] = []
         self.disputed: list[Doubtful] = []
         """Where each of two exports lacks messages of the other, neither is simply the later one."""

@@ -7,8 +7,9 @@ from bisect import bisect_left
 from collections import deque
 from collections.abc import Hashable, Iterable, Iterator
 from contextlib import suppress
-from functools import cached_property, partial
-from itertools import zip_longest
+from functools import cached_property, lru_cache, partial
+from itertools import batched, starmap, zip_longest
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from raftchat.chat.accounts.names import check_account_name
@@ -17,7 +18,7 @@ from raftchat.chat.commands import KIND_NOOP, Command, delete_message, edit_mess
 from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.confirmations import CONFIRMED
 from raftchat.chat.conversation.emoji_names import usual_form
-from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
+from raftchat.chat.conversation.mentions import EVERYBODY, fitting, may_mention, mentions_in
 from raftchat.chat.conversation.polls import Poll, checked_poll, replaced_by
 from raftchat.chat.errors import Refused
 from raftchat.chat.events import MessageImported
@@ -47,6 +48,18 @@ from raftchat.slack_text.markdown import without_half_link
 
 _LATER_LINK = "link to a later message"
 _GONE = "tombstone of a thread's first message"
+_MARKS = {
+    "Hook": "hook",
+    "Guest": "guest",
+    "Call": "call",
+    "Bot": "bot",
+    "ByAssistant": "by_assistant",
+    "Urgent": "urgent",
+    "NotUrgent": "not_urgent",
+}
+"""The members of a post that are fields of `Message` as they are."""
+_marks_of = attrgetter(*_MARKS.values())
+_OF_FIRST_PIECE = ("Mentions", "LinkPreview", "Poll", "Confirm", "BuiltInCall")
 
 
 class _Edit(NamedTuple):
@@ -86,12 +99,14 @@ class History:
             while waiting and waiting[0][1].time_ms <= copies[0][1].time_ms:
                 self._add_edits(before_ms=waiting[0][1].time_ms)
                 self._add_gone(*waiting.popleft())
-            self._add_edits(before_ms=copies[0][1].time_ms)
+            if self._edits:
+                self._add_edits(before_ms=copies[0][1].time_ms)
             self._add(copies)
         self._add_edits(before_ms=TIME_MAX_MS)
         for command in self._last_commands:
             self._log.append(command, "a thread that was left", command.key.decode())
         self._roster.attention.add_followers()
+        self._log.apply()
 
     def finish(self) -> None:
         """Write the commands that need each account's role and rooms. Call it after `Roster.finish`."""
@@ -142,67 +157,102 @@ class History:
         return self._roster.keys.get((source, message.room)) or (source, message.room), author
 
     def _add(self, copies: Copies) -> None:
-        source, message = copies[0]
+        """Most messages have nothing but a text, so each further step first asks whether it has anything to do."""
+        (source, message), log = copies[0], self._log
         key = self._roster.keys.get((source, message.room))
         if key is None:
             self._lose(WITHOUT_ROOM, _where(message.room.encode(), message))
             return
-        file_lines, stored = self._files(key, message)
+        file_lines, stored = self._files(key, message) if message.files else ("", [])
         awaited_ms = message.links and self.links.awaited_ms(source, message.links, message.time_ms)
-        if awaited_ms and (len(stored) > ATTACHMENTS_MAX or not self._is_one_piece(_joined(message.text, file_lines))):
+        if awaited_ms and not self._is_one_post(_joined(message.text, file_lines), stored):
             awaited_ms = 0  # An edit cannot change a message that is split.
         text = _joined(message.text if awaited_ms else self._linked_text(source, key, message), file_lines)
         if not text.strip() and not stored:
             self._lose("empty message", _where(key, message))
             return
-        self._log.time_ms = message.time_ms
+        log.time_ms = message.time_ms
         user = self._roster.author(source, message.user, is_program=message.hook is not None)
-        members: dict[str, Any] = {**self._thread(key, copies), "Hook": message.hook}
-        id = self._log.last_index + 1
-        members["Guest"], members["Call"] = message.guest, message.call
-        members["Bot"], members["ByAssistant"] = message.bot, message.by_assistant
-        members["Moved"] = {"PostedAt": rfc3339(message.written_ms).decode()} if message.written_ms else None
-        members["Urgent"], members["NotUrgent"] = message.urgent, message.not_urgent
-        members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
-        if poll := self._poll(key, message):
-            members["Poll"] = poll.to_member()
-        members["Confirm"] = asks_to_confirm = not poll and any(copy.confirm for _, copy in copies)
-        members |= self._call_line(source, key, message)
-        if message.of_bot:
-            members |= checked_members(message.of_bot, text, self._log.config, self._lose, _where(key, message))
-        if message.reminds_of and (saved_id := self.id_of((source, *message.reminds_of))):
-            members["Reminder"] = {
-                "RoomName": self._roster.keys[source, message.reminds_of[0]].decode(),
-                "ID": saved_id,
-            }
-        has_no_account = all(self._roster.is_without_account(*copy) for copy in copies)
-        members["NoAccount"] = has_no_account and message.no_account
-        if has_no_account and not (message.guest or message.no_account) and self._log.state.accounts.named(user):
+        members: dict[str, Any] = self._thread(key, copies).copy()
+        id = log.last_index + 1
+        poll = None if message.poll is None else self._poll(key, message)
+        members |= self._members(key, copies, text, poll)
+        has_no_account = self._is_without_account(copies)
+        if has_no_account and message.no_account:
+            members["NoAccount"] = True
+        elif has_no_account and not message.guest and log.state.accounts.named(user):
             members["Guest"] = True  # Or that account would be shown as its author, and could edit it.
             self._lose("message of an account's namesake: now marked as a guest's", _where(key, message))
-        members["ThreadOnly"] = "Thread" in members and all(copy.thread_only for _, copy in copies)
-        members["Mentions"] = self._mentions(source, key, message)
-        if message.edited_ms:  # Not as an edit, which would count against the author's quota.
-            members["EditedAt"] = rfc3339(message.edited_ms).decode()
-        self._note_attention(key, id, copies, {**members, "User": user})
+        if "Thread" in members and all(copy.thread_only for _, copy in copies):
+            members["ThreadOnly"] = True
+        self._note_attention(key, id, copies, user, members)
         for number, copy in copies:
             self.links.note_message((number, copy.room, copy.ref), id)
         if awaited_ms:
             kept = {**members, "Files": stored, "EditedAt": None}
             edit = _Edit(max(awaited_ms, message.edited_ms), id, source, message, user, kept, file_lines)
             heapq.heappush(self._edits, edit)
-        files = (stored[at : at + ATTACHMENTS_MAX] for at in range(0, len(stored), ATTACHMENTS_MAX))
-        for piece, shown in zip_longest(_pieces(text, self._log.config.message_size_max_bytes), files):
-            self._log.append_post(key, encode_post(user, piece or "", {**members, "Files": shown}))
-            members.pop("Mentions", None)
-            members.pop("LinkPreview", None)
-            members.pop("Poll", None)
-            members.pop("Confirm", None)
-            members.pop("BuiltInCall", None)
-        if self._log.last_index > id:
+        if self._is_one_post(text, stored):
+            log.append_post(key, encode_post(user, text, members | {"Files": stored} if stored else members))
+        else:
+            self._add_pieces(key, user, text, members, stored)
             self._lose("long message: split into several", _where(key, message))
         if len(copies) > 1:
             self._lose("copy of a message that several exports have", _where(key, message))
+        for _, copy in copies:
+            if copy.reactions or copy.pinned:
+                self._add_reactions_and_pin(key, id, copies, poll, asks_to_confirm="Confirm" in members)
+                break
+        for number, copy in copies:
+            if copy.others:
+                thread, account_of = members.get("Thread", id), partial(self._account_of, number)
+                is_own = message.hook is None and not (has_no_account or "Guest" in members)
+                author = account_of(copy.user) or 0 if is_own else 0
+                self._add_others(MessageImported(key, id, thread, copy.others, account_of, author), message)
+
+    def _members(self, key: bytes, copies: Copies, text: str, poll: Poll | None) -> dict[str, Any]:
+        """Return the members of a post, but for its thread, its files and whether an account wrote it."""
+        (source, message), config = copies[0], self._log.config
+        members: dict[str, Any] = {}
+        if any(marks := _marks_of(message)):
+            members = {name: value for name, value in zip(_MARKS, marks, strict=True) if value}
+        if message.written_ms:
+            members["Moved"] = {"PostedAt": rfc3339(message.written_ms).decode()}
+        if message.link_preview:
+            members["LinkPreview"] = if_linked(message.link_preview, text, config.message_size_max_bytes)
+        if poll:
+            members["Poll"] = poll.to_member()
+        else:
+            for _, copy in copies:
+                if copy.confirm:
+                    members["Confirm"] = True
+        if message.built_in_call is not None:
+            members |= self._call_line(source, key, message)
+        if message.of_bot:
+            members |= checked_members(message.of_bot, text, config, self._lose, _where(key, message))
+        if message.reminds_of and (saved_id := self.id_of((source, *message.reminds_of))):
+            room = self._roster.keys[source, message.reminds_of[0]].decode()
+            members["Reminder"] = {"RoomName": room, "ID": saved_id}
+        if message.mentions != [] and (mentions := self._mentions(source, key, message)):
+            members["Mentions"] = mentions
+        if message.edited_ms:  # Not as an edit, which would count against the author's quota.
+            members["EditedAt"] = rfc3339(message.edited_ms).decode()
+        return members
+
+    def _is_without_account(self, copies: Copies) -> bool:
+        return self._roster.is_without_account(*copies[0]) and all(starmap(self._roster.is_without_account, copies))
+
+    def _add_pieces(self, key: bytes, user: str, text: str, members: dict[str, Any], stored: list[Any]) -> None:
+        """Write a message whose text or files are too many for one post."""
+        files = map(list, batched(stored, ATTACHMENTS_MAX, strict=False))
+        for piece, shown in zip_longest(_pieces(text, self._log.config.message_size_max_bytes), files):
+            self._log.append_post(key, encode_post(user, piece or "", {**members, "Files": shown}))
+            members = {name: value for name, value in members.items() if name not in _OF_FIRST_PIECE}
+
+    def _add_reactions_and_pin(
+        self, key: bytes, id: int, copies: Copies, poll: Poll | None, *, asks_to_confirm: bool
+    ) -> None:
+        where = _where(key, copies[0][1])
         reactions = {
             (emoji, name): number
             for number, copy in copies
@@ -210,34 +260,33 @@ class History:
             # In a copy that asked for nothing, that emoji was no confirmation.
             if copy.confirm or not asks_to_confirm or usual_form(emoji) != CONFIRMED
         }
-        for (emoji, name), number in reactions.items():
-            if refusal := self._react(number, key, id, emoji, name, poll):
-                self._lose(f"reaction: {refusal}", f"{emoji} by {name} to {_where(key, message)}")
-        if any(copy.pinned for _, copy in copies) and (refusal := self._log.refusal_of(pin(key, id, 0))):
-            self._lose(f"pin: {refusal}", _where(key, message))
-        for number, copy in copies:
-            if copy.others:
-                thread, account_of = members.get("Thread", id), partial(self._account_of, number)
-                is_own = message.hook is None and not (members["Guest"] or members["NoAccount"])
-                author = account_of(copy.user) or 0 if is_own and not has_no_account else 0
-                self._add_others(MessageImported(key, id, thread, copy.others, account_of, author), message)
+        for (given, name), number in reactions.items():
+            emoji, own = _reaction_for(given)
+            if not emoji:
+                self._lose("reaction: custom emoji with an invalid name", f"{given} by {name} to {where}")
+            elif (account := self._roster.accounts.get((number, name))) is None:
+                self._lose("reaction: by somebody without an account", f"{given} by {name} to {where}")
+            else:
+                self._roster.admit(key, account.id)
+                if own:
+                    self.own_emoji.add(own)
+                reaction = react(key, id, account.id, emoji, replaces=replaced_by(poll, emoji))
+                self._log.append(reaction, "reaction", f"{given} by {name} to {where}")
+        if any(copy.pinned for _, copy in copies):
+            self._log.append(pin(key, id, 0), "pin", where)
 
-    def _is_one_piece(self, text: str) -> bool:
-        return len(text.encode()) <= self._log.config.message_size_max_bytes
+    def _is_one_post(self, text: str, files: list[Any]) -> bool:
+        return len(files) <= ATTACHMENTS_MAX and len(text.encode()) <= self._log.config.message_size_max_bytes
 
     def _poll(self, key: bytes, message: Message) -> Poll | None:
         """Return the message's poll. One that this version could not have posted is reported and left out."""
-        if message.poll is None:
-            return None
         with suppress(ValueError):
             return checked_poll(message.poll)
         self._lose("malformed poll: only its text and reactions are kept", _where(key, message))
         return None
 
     def _call_line(self, source: int, key: bytes, message: Message) -> dict[str, Any]:
-        """Return the members of a built-in call's line, or none for any other message."""
-        if message.built_in_call is None:
-            return {}
+        """Return the members of a built-in call's line. A malformed one is reported, and has none."""
         with suppress(ValueError):
             return checked_summary(message.built_in_call, partial(self._participant_named, source)).to_members()
         self._lose("malformed line of a call: only its text is kept", _where(key, message))
@@ -253,20 +302,26 @@ class History:
             return None
         return name if self._log.state.accounts.guards(name) is None else None
 
-    def _note_attention(self, key: bytes, id: int, copies: Copies, members: dict[str, Any]) -> None:
+    def _note_attention(self, key: bytes, id: int, copies: Copies, user: str, members: dict[str, Any]) -> None:
         """Note what a message tells about followers and read marks. raft-chat's own export has that in `others`."""
         (source, message), attention, thread = copies[0], self._roster.attention, (key, members.get("Thread", id))
-        if not members["ThreadOnly"]:
+        if "ThreadOnly" not in members:
             attention.note_message(key, id, message.time_ms)
-        for account in filter(None, (self._account_of(source, name) for name in message.first_unread_for)):
-            attention.note_unread_reply(account, thread, id)
-        if any(self._roster.is_own(number) for number, _ in copies):
-            return
-        if any(copy.followers is not None for _, copy in copies):
+        for name in message.first_unread_for:
+            if account := self._account_of(source, name):
+                attention.note_unread_reply(account, thread, id)
+        lists_followers = has_replies = False
+        for number, copy in copies:
+            if self._roster.is_own(number):
+                return
+            lists_followers |= copy.followers is not None
+            has_replies |= (number, copy.room, copy.ref) in self._parents
+        if lists_followers:
             listed = (self._account_of(number, name) for number, copy in copies for name in copy.followers or ())
             attention.note_followers(thread, filter(None, listed), are_all=True)
-        elif "Thread" not in members and any((number, copy.room, copy.ref) in self._parents for number, copy in copies):
-            author, mentioned = accounts_in(self._log.state, id, {name: one for name, one in members.items() if one})
+        elif has_replies and "Thread" not in members:
+            fields = {name: one for name, one in {**members, "User": user}.items() if one}
+            author, mentioned = accounts_in(self._log.state, id, fields)
             attention.note_followers(thread, filter(None, (author, *mentioned)), are_all=False)
 
     def _add_others(self, imported: MessageImported, message: Message) -> None:
@@ -277,8 +332,7 @@ class History:
         self._last_commands += imported.last_commands
         self._commands_after_rights += imported.commands_after_rights
         for command in imported.commands:
-            if refusal := self._log.refusal_of(command):
-                self._lose(f"part of a message: {refusal}", _where(imported.key, message))
+            self._log.append(command, "part of a message", _where(imported.key, message))
 
     def _account_of(self, source: int, name: str) -> int | None:
         account = self._roster.accounts.get((source, name))
@@ -298,21 +352,7 @@ class History:
     def _thread(self, key: bytes, copies: Copies) -> dict[str, int]:
         """`ReplyTo` and `Thread` of the message that is written next."""
         replies = [(source, copy) for source, copy in copies if copy.reply_to or copy.thread]
-        above = ((source, copy.room, ref) for source, copy in replies for ref in (copy.reply_to, copy.thread))
-        members = next(filter(None, map(self._threads.get, above)), {})
-        # raft-chat writes `Thread` for each reply. Without it, the file is hand-written, and the ID may be a mistake.
-        own = next(((source, copy) for source, copy in replies if copy.thread and self._roster.is_own(source)), None)
-        if not members and own:
-            source, copy = own
-            members = self._add_gone(source, GoneMessage(copy.room, copy.thread or copy.reply_to, copy.time_ms))
-        elif not members and any(copy.reply_to for _, copy in replies):
-            self._lose("first message of a thread: its first reply takes its place", _where(key, copies[0][1]))
-        id = self._log.last_index + 1
-        first = members.get("Thread", id)
-        for source, copy in replies:  # For later replies, also in an export that lacks the thread's beginning.
-            self._threads.setdefault(
-                (source, copy.room, copy.thread or copy.reply_to), {"ReplyTo": first, "Thread": first}
-            )
+        members = self._join_thread(key, copies[0][1], replies) if replies else {}
         for source, copy in copies:
             if (ref := (source, copy.room, copy.ref)) in self._gone:
                 self._lose(
@@ -320,12 +360,32 @@ class History:
                     _where(key, copy),
                 )
             if ref in self._parents:
-                self._threads[ref] = {"ReplyTo": id, "Thread": first}
-                self._ids[ref] = id
+                self._ids[ref] = id = self._log.last_index + 1
+                self._threads[ref] = {"ReplyTo": id, "Thread": members.get("Thread", id)}
+        return members
+
+    def _join_thread(self, key: bytes, message: Message, replies: Copies) -> dict[str, int]:
+        """`_thread` for a message of which some copies are `replies`."""
+        above = ((source, copy.room, ref) for source, copy in replies for ref in (copy.reply_to, copy.thread))
+        members = next(filter(None, map(self._threads.get, above)), {})
+        # raft-chat writes `Thread` for each reply. Without it, the file is hand-written, and the ID may be a mistake.
+        own = ((source, copy) for source, copy in replies if copy.thread and self._roster.is_own(source))
+        if not members and (found := next(own, None)):
+            source, copy = found
+            members = self._add_gone(source, GoneMessage(copy.room, copy.thread or copy.reply_to, copy.time_ms))
+        elif not members and any(copy.reply_to for _, copy in replies):
+            self._lose("first message of a thread: its first reply takes its place", _where(key, message))
+        first = members.get("Thread", self._log.last_index + 1)
+        for source, copy in replies:  # For later replies, also in an export that lacks the thread's beginning.
+            self._threads.setdefault(
+                (source, copy.room, copy.thread or copy.reply_to), {"ReplyTo": first, "Thread": first}
+            )
         return members
 
     def _mentions(self, source: int, key: bytes, message: Message) -> list[str]:
         if message.mentions is None:
+            if not may_mention(message.text):
+                return []
             name_of = partial(self._reader_named, source, key)
             return mentions_in(message.text, name_of, self._begins_name, quotes_too=message.hook is not None)
         names = (one if one in EVERYBODY else self._reader_named(source, key, one) for one in message.mentions)
@@ -344,21 +404,17 @@ class History:
         account = accounts.get((source, typed)) or accounts.get((source, typed.lower()))
         return account.name if account and (key not in access.rooms or access.role(key, account.id)) else None
 
-    def _react(self, source: int, key: bytes, id: int, emoji: str, name: str, poll: Poll | None) -> str | None:
-        """Returns why the reaction is lost, or None."""
-        own = name_in(emoji)
-        if not (is_new_name(own) if own else is_emoji(emoji)):
-            return "custom emoji with an invalid name"
-        if (account := self._roster.accounts.get((source, name))) is None:
-            return "by somebody without an account"
-        self._roster.admit(key, account.id)
-        self.own_emoji.update(filter(None, [own]))
-        emoji = f":{own}:" if own else usual_form(emoji)
-        return self._log.refusal_of(react(key, id, account.id, emoji, replaces=replaced_by(poll, emoji)))
+
+@lru_cache(maxsize=4096)
+def _reaction_for(emoji: str) -> tuple[str, str | None]:
+    """Return an emoji as a reaction stores it, or "" if it is invalid. Also return its name if it is the team's own."""
+    if own := name_in(emoji):
+        return f":{own}:" if is_new_name(own) else "", own
+    return usual_form(emoji) if is_emoji(emoji) else "", None
 
 
 def _joined(text: str, file_lines: str) -> str:
-    return "\n".join(filter(None, (text, file_lines))).replace("\0", "")
+    return (f"{text}\n{file_lines}" if text and file_lines else text or file_lines).replace("\0", "")
 
 
 def _where(key: bytes, message: Message) -> str:

@@ -172,7 +172,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
         people = {person.name for _, person in staging.items(Person)}
         on_found(Counts(len(people), len(rooms), staging.totals()[0], len(store.hashes())))
         with open(Path(plan.data_dir, REPORT), "w", encoding="utf-8", opener=private_opener) as report:
-            losses, links = _write_log(
+            state, losses, links = _write_log(
                 plan, staging, overlaps, passwords, people_list, report, step, is_single=len(sources) == 1
             )
             report.flush()
@@ -184,7 +184,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
             (work / identity.FILE_NAME).unlink()
             raise Incomplete(losses)
     with step(f"Writing {plan.data_dir}") as on_progress:
-        state, new = _restore(plan, on_progress)
+        new = _restore(plan, state, on_progress)
     identity.store(plan.data_dir, new)
     shutil.rmtree(work)
     for digest in store.hashes():
@@ -254,8 +254,8 @@ def _write_log(
     step: Step,
     *,
     is_single: bool,
-) -> tuple[Counter[str], int]:
-    """Make the work folder a copy that can be restored. Returns the losses, and the count for `Imported.links`."""
+) -> tuple[ChatState, Counter[str], int]:
+    """Make the work folder a copy that can be restored. Returns its state, the losses, and `Imported.links`."""
     losses: Counter[str] = Counter()
 
     def lose(what: str, where: str) -> None:
@@ -273,7 +273,8 @@ def _write_log(
     work = Path(plan.data_dir, identity.IMPORTING)
     shutil.rmtree(work / "log", ignore_errors=True)
     (work / "log").mkdir()
-    first_ms = min(filter(None, (staging.totals()[2], *(gone.time_ms for _, gone in staging.items(GoneMessage)))))
+    _, size_bytes, oldest_ms = staging.totals()
+    first_ms = min(filter(None, (oldest_ms, *(gone.time_ms for _, gone in staging.items(GoneMessage)))))
     with closing(NewLog(str(work / "log"), Config(), first_ms, lose)) as new:
         # Stand-ins register themselves, so the team is closed only at the end.
         new.commit(feature_level.raise_level(feature_level.KNOWN, closed=False), "feature level")
@@ -300,7 +301,8 @@ def _write_log(
         links = Links(new, staging, roster, plan.link_address or plan.address, lose)
         history = History(new, roster, staging.parents(), links, lose)
         with step("Merging messages by time") as on_progress:
-            history.add_all(_messages(staging, on_progress), staging.items(GoneMessage), may_overlap=not is_single)
+            messages = _messages(staging, size_bytes, on_progress)
+            history.add_all(messages, staging.items(GoneMessage), may_overlap=not is_single)
         Extras(new, staging, roster, history, lose).add_all()
         add_member_rights(new, staging, roster, lose, is_single=is_single)
         roster.finish(retention=is_single, closed=plan.closed)
@@ -310,11 +312,11 @@ def _write_log(
         roster.write_links(time.time_ns() // 1_000_000)
         new.apply()
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
-    return losses, links.with_address
+    return new.state, losses, links.with_address
 
 
-def _messages(staging: Staging, on_progress: OnProgress) -> Iterator[tuple[int, Message]]:
-    done, size_bytes = 0, staging.totals()[1]
+def _messages(staging: Staging, size_bytes: int, on_progress: OnProgress) -> Iterator[tuple[int, Message]]:
+    done = 0
     for number, (source, message, size) in enumerate(staging.messages()):
         yield source, message
         done += size
@@ -322,10 +324,11 @@ def _messages(staging: Staging, on_progress: OnProgress) -> Iterator[tuple[int, 
             on_progress(done, size_bytes)
 
 
-def _restore(plan: Plan, on_progress: OnProgress) -> tuple[ChatState, identity.Identity]:
+def _restore(plan: Plan, state: ChatState, on_progress: OnProgress) -> identity.Identity:
     copy = Copy(os.path.join(plan.data_dir, identity.IMPORTING))
     candidate = next(copy.candidates())
     epoch = plan.epoch or 2 + int(copy.identity.cluster_id, 16) % 2**31
     cluster = NewCluster(plan.member_id, plan.urls, lambda _: epoch, new_segment_id, is_import=True)
     new = identity.restored(copy.identity, plan.member_id, plan.urls, epoch, candidate.last_index, candidate.last_term)
-    return DirectoryWriter(plan.data_dir, copy, candidate, cluster, new, on_progress).make(), new
+    DirectoryWriter(plan.data_dir, copy, candidate, cluster, new, on_progress, applied=state).make()
+    return new

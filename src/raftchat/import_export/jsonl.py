@@ -30,7 +30,7 @@ from raftchat.chat.values import Digest
 from raftchat.import_export import bot_members
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.fields import Fields
-from raftchat.import_export.jsonl_fields import unused_fields
+from raftchat.import_export.jsonl_fields import MESSAGE_FIELDS, unused_fields
 from raftchat.import_export.left_out import losses_in
 from raftchat.import_export.link_finding import own_links
 from raftchat.import_export.model import (
@@ -66,11 +66,13 @@ _READ_HERE = frozenset(
         *bot_members.NAMES,
     )
 )
+_OF_PLAIN_MESSAGE = frozenset(("RoomName", "ID", "PostedAt", "User", "Message"))
 _NOT_IN_OLD_EXPORTS = [
     Loss(f"export of 0.4.0 or older: {what}", "to avoid this, export again with this version")
     for what in ("names of deleted private rooms are free again", "pushes are on, with the default push services")
 ]
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+_MILLISECOND = timedelta(milliseconds=1)
 
 
 class JsonlReader:
@@ -79,11 +81,14 @@ class JsonlReader:
         self._name = archive.lines_name()
         self.size_bytes = archive.size_of(self._name)
         self._has_head = False
+        self._named_rooms: set[str] = set()
+        """The rooms that a message has named already, without describing them."""
 
     def parts(self) -> Iterator[Part]:
         parts = self._archive.line_parts(self._name, self._line)
         first = next(parts)  # A resumed import skips it.
         self._has_head = isinstance(next(iter(first.read()), None), Team)
+        self._named_rooms.clear()
         yield first
         yield from parts
 
@@ -95,6 +100,11 @@ class JsonlReader:
         return ()
 
     def _line(self, given: dict[str, Any], number: int) -> Iterator[Item]:
+        if type(given) is dict and "Message" in given and MESSAGE_FIELDS.issuperset(given):
+            return self._message_line(given, given, number)  # All names are spelled as expected, and `Fields` is slow.
+        return self._any_line(given, number)
+
+    def _any_line(self, given: dict[str, Any], number: int) -> Iterator[Item]:
         line = Fields(given)
         if "Export" in line:
             if line["Export"] != VERSION:
@@ -144,20 +154,28 @@ class JsonlReader:
             except MALFORMED as error:  # Without this line, a private room's messages would become public.
                 raise BadExport(f"{self._name}, line {number}: the room cannot be read: {error}") from None
         else:
-            message = _message(text(line["RoomName"]), Fields(line["Post"]) if "Post" in line else line, number)
-            for file in message.files:
-                # An export names a path for each file that the team still had, also if it could not copy the bytes.
-                if self._has_head and not file["Path"]:
-                    file["Missing"] = DELETED
-            yield from _room_of_message(message.room, Fields(line.get("Room") or {}))
-            if _kind(line, "public") != "public":
-                yield Room(message.room, message.room, "implied", is_confidential=True)
-            if first := line.get("FirstMessage"):
-                time_ms = max(1, _ms(first["PostedAt"])) if first["Gone"] == "deleted" else 0
-                yield GoneMessage(message.room, message.thread, time_ms)
-            yield message
-        is_message = not ("Export" in line or "Account" in line or _is_room(line))
-        yield from unused_fields(given, f"{self._name}, line {number}", is_message=is_message)
+            yield from self._message_line(given, line, number)
+            return
+        yield from unused_fields(given, f"{self._name}, line {number}", is_message=False)
+
+    def _message_line(self, given: dict[str, Any], line: Mapping[str, Any], number: int) -> Iterator[Item]:
+        message = _message(text(line["RoomName"]), Fields(line["Post"]) if "Post" in line else line, number)
+        for file in message.files:
+            # An export names a path for each file that the team still had, also if it could not copy the bytes.
+            if self._has_head and not file["Path"]:
+                file["Missing"] = DELETED
+        if (about := line.get("Room")) or message.room not in self._named_rooms:
+            yield from _room_of_message(message.room, Fields(about or {}))
+        if ("Kind" in line or "Private" in line) and _kind(line, "public") != "public":
+            yield Room(message.room, message.room, "implied", is_confidential=True)
+        if first := line.get("FirstMessage"):
+            time_ms = max(1, _ms(first["PostedAt"])) if first["Gone"] == "deleted" else 0
+            yield GoneMessage(message.room, message.thread, time_ms)
+        yield message
+        if not _OF_PLAIN_MESSAGE.issuperset(given):
+            yield from unused_fields(given, f"{self._name}, line {number}", is_message=True)
+        if not about:  # Last, because nothing of a malformed line counts.
+            self._named_rooms.add(message.room)
 
 
 def _is_room(line: Fields) -> bool:
@@ -265,7 +283,7 @@ def _described_room(line: Fields) -> Room:
     return _with_settings(room, line)
 
 
-def _kind(line: Fields, default: str) -> str:
+def _kind(line: Mapping[str, Any], default: str) -> str:
     kind = text(line.get("Kind")).lower() or default
     if kind not in ("public", "private", "direct"):
         raise ValueError("Kind is public, private or direct")
@@ -284,10 +302,14 @@ def _retention(line: Fields, *, cluster: bool) -> dict[str, Any] | None:
     return None if given is None else Policy.from_json(given, cluster=cluster).to_json(cluster=cluster)
 
 
-def _message(room: str, post: Fields, number: int) -> Message:
-    ref = str(post.get("ID", f"line {number}"))
+def _message(room: str, post: Mapping[str, Any], number: int) -> Message:
+    ref = str(post["ID"]) if "ID" in post else f"line {number}"
     message = Message(room, ref, _ms(post["PostedAt"]), text(post["User"]), text(post["Message"]))
     message.links = own_links(message.text)
+    if "ID" in post:
+        message.mentions = []
+    if _OF_PLAIN_MESSAGE.issuperset(post):
+        return message
     message.reply_to, message.thread = str(post.get("ReplyTo") or ""), str(post.get("Thread") or "")
     message.edited_ms = _ms(post["EditedAt"]) if post.get("EditedAt") else 0
     message.written_ms = _ms(post["Moved"]["PostedAt"]) if post.get("Moved") else 0
@@ -336,4 +358,4 @@ def _file(given: dict[str, Any]) -> dict[str, Any]:
 def _ms(stamp: str) -> int:
     """A time without a zone is in UTC. Raises OverflowError for one that UTC cannot show."""
     time = datetime.fromisoformat(stamp)
-    return (time.replace(tzinfo=time.tzinfo or UTC).astimezone(UTC) - _EPOCH) // timedelta(milliseconds=1)
+    return ((time.astimezone(UTC) if time.tzinfo else time.replace(tzinfo=UTC)) - _EPOCH) // _MILLISECOND

@@ -29,6 +29,7 @@ _ROOM = (
     "Room Kind Private Notes Note Topic Retention RetentionByOwner Creator ArchivedByCreator Owners Members"
     " DeletedMembers Aliases Lines " + " ".join(RoomSettings.fields())
 )
+MESSAGE_FIELDS = frozenset(_MESSAGE.split())
 _USED = {
     name.lower(): frozenset(fields.lower().split())
     for names, fields in {

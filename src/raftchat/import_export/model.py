@@ -6,6 +6,8 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import IO, Any, Literal, NamedTuple, Protocol, TypedDict
 
+import msgspec
+
 from raftchat.datadir.errors import StorageError
 
 MALFORMED = (ValueError, KeyError, IndexError, TypeError, AttributeError, ArithmeticError)
@@ -223,8 +225,9 @@ class Member:
     """The person has never used the public room, so its external people do not see them. None: unknown."""
 
 
-@dataclass(slots=True)
-class Message:
+class Message(msgspec.Struct, omit_defaults=True):
+    """Unlike a dataclass it is made in C, and staged without the many fields that most messages do not have."""
+
     room: str
     """A room's `ref`."""
     ref: str
@@ -232,7 +235,7 @@ class Message:
     time_ms: int
     user: str
     text: str
-    links: list[Link] = field(default_factory=list)
+    links: list[Link] = msgspec.field(default_factory=list)
     """In `text`, in order."""
     reply_to: str = ""
     thread: str = ""
@@ -261,7 +264,7 @@ class Message:
     """It asks for confirmation."""
     link_preview: Any = None
     """The link preview as the API serves it, with a `Path` in its picture. Staging checks it."""
-    of_bot: dict[str, Any] = field(default_factory=dict)
+    of_bot: dict[str, Any] = msgspec.field(default_factory=dict)
     """For `bot_members.py`."""
     reminds_of: tuple[str, str] | None = None
     """The `ref` of a room, and of a message in it."""
@@ -271,24 +274,24 @@ class Message:
     """The export's account of this name did not exist yet."""
     mentions: list[str] | None = None
     """None: they follow from the text."""
-    reactions: list[tuple[str, str]] = field(default_factory=list)
+    reactions: list[tuple[str, str]] = msgspec.field(default_factory=list)
     """(emoji, user)"""
-    files: list[dict[str, Any]] = field(default_factory=list)
+    files: list[dict[str, Any]] = msgspec.field(default_factory=list)
     """As they are served, but with `Path` for `Reader.open` in place of `Hash` and `Size`. `ID` identifies a file
     whose path differs between exports. `Missing` says why there are no bytes, and `Excerpt` is then shown instead."""
     followers: list[str] | None = None
     """Of the thread that it begins: all who follow it. None: the export has no such list."""
-    first_unread_for: list[str] = field(default_factory=list)
+    first_unread_for: list[str] = msgspec.field(default_factory=list)
     """The followers who have read its thread up to this reply, and no further."""
-    others: dict[str, Any] = field(default_factory=dict)
+    others: dict[str, Any] = msgspec.field(default_factory=dict)
     """Members of raft-chat's own export that a part of the chat state reads (`MessageImported`)."""
     is_partial: bool = False
     """It comes from an edit or a quotation, which may lack reactions and files."""
     archive: int = 0
     """The number of its archive, among those of one Slack workspace."""
-    covered_by: list[int] = field(default_factory=list)
+    covered_by: list[int] = msgspec.field(default_factory=list)
     """The other archives that are no older, and cover its room and time. If one lacks it, it was perhaps deleted."""
-    day_in: list[int] = field(default_factory=list)
+    day_in: list[int] = msgspec.field(default_factory=list)
     """Those of them that have a file for its room and day. If one of these lacks it, it was deleted."""
 
 

@@ -5,8 +5,6 @@ The state may refuse any command. So the caller describes what would then be los
 
 from __future__ import annotations
 
-import os
-
 import xxhash
 
 from raftchat import _log
@@ -37,18 +35,18 @@ class NewLog:
         self.digest = xxhash.xxh3_64()
         """Of all entries. Nodes that imported different things must not form a cluster."""
         self.state = ChatState()
-        """As of the last `apply`."""
+        """As of the last `apply`. Its table's files are in `directory`, and stay there after `close`."""
 
     @property
     def last_index(self) -> int:
         return self._log.last_index
 
     def append_post(self, key: bytes, value: bytes) -> int:
-        return self._write(Command(KIND_POST, key, value))
+        return self._write(KIND_POST, key, value)
 
     def append(self, command: Command, what: str, where: str = "") -> int:
         """Append a command, and return its index. A later `apply` reports `what` as lost if the state refuses it."""
-        index = self._write(command)
+        index = self._write(*command)
         self._unchecked.append((index, what, where))
         if len(self._unchecked) >= _UNCHECKED_MAX:
             self.apply()
@@ -61,7 +59,7 @@ class NewLog:
 
     def refusal_of(self, command: Command) -> str | None:
         """Append and apply a command, and return why it had no effect, or None. The caller must report a refusal."""
-        index = self._write(command)
+        index = self._write(*command)
         self.apply()
         return self.state.refusal(index)
 
@@ -78,13 +76,11 @@ class NewLog:
                 self._lose(f"{what}: {refusal}", where)
         self._unchecked.clear()
 
-    def _write(self, command: Command) -> int:
-        record = _log.pack(*command)
+    def _write(self, kind: int, key: bytes, value: bytes) -> int:
+        record = _log.pack(kind, key, value)
         self.digest.update(b"%d%b" % (self.time_ms, record))
         return self._log.append(record, _TERM, self.time_ms)[0]
 
     def close(self) -> None:
         self._reader.close()
         self._log.close()
-        for run in self.state.table.runs:
-            os.unlink(run.path)

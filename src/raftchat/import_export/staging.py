@@ -10,10 +10,10 @@ import os
 import sqlite3
 import time
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import replace
 from itertools import islice
 from typing import Any, Literal, NamedTuple
 
+import msgspec
 import orjson
 
 from raftchat.chat.errors import Refused
@@ -34,6 +34,7 @@ from raftchat.import_export.model import (
     Emoji,
     Item,
     Line,
+    Link,
     Loss,
     Message,
     Person,
@@ -44,12 +45,14 @@ from raftchat.import_export.model import (
     printable,
 )
 
-LAYOUT = 12
+LAYOUT = 13
 """Of the file. An import that another version began starts again."""
 UNREADABLE_MAX = 50_000
 """Records of one export. With more it is something else, and naming each would take long."""
 _COMMIT_EVERY_S = 2.0
 _SCHEMA = """
+PRAGMA page_size = 16384;
+PRAGMA cache_size = -16384;
 CREATE TABLE IF NOT EXISTS progress (source INTEGER PRIMARY KEY, parts INTEGER);
 CREATE TABLE IF NOT EXISTS items (kind TEXT, source INTEGER, body BLOB, UNIQUE (kind, source, body));
 CREATE TABLE IF NOT EXISTS files (
@@ -101,6 +104,7 @@ class Staging:
         self._db = sqlite3.connect(path)
         self._db.executescript(_SCHEMA)
         self.store = store
+        self._has_new_files = False
         self._committed_s = time.monotonic()
 
     def close(self) -> None:
@@ -114,6 +118,9 @@ class Staging:
         unreadable = 0
         for count, part in enumerate(parts, done + 1):
             for item in part.read():
+                if type(item) is Message:
+                    self._add_message(source, reader, item)
+                    continue
                 if (
                     isinstance(item, Loss)
                     and item.what == UNREADABLE
@@ -123,21 +130,27 @@ class Staging:
                 self._add(source, reader, item)
             self._db.execute("REPLACE INTO progress VALUES (?, ?)", (source, count))
             if time.monotonic() - self._committed_s >= _COMMIT_EVERY_S:
-                self._db.commit()
-                self._committed_s = time.monotonic()
+                self._commit()
             on_bytes(part.size_bytes)
         paths = self._db.execute("SELECT path FROM files WHERE source = ?", (source,)).fetchall()
         for name in reader.unused(os.fsdecode(path) for (path,) in paths):
             self._add(source, reader, Loss("file of the export that nothing refers to", printable(name)))
+        self._commit()
+
+    def _commit(self) -> None:
+        """The files' names must be durable first, because a repeated import does not store these files again."""
+        if self._has_new_files:
+            self.store.sync()
         self._db.commit()
+        self._has_new_files, self._committed_s = False, time.monotonic()
+
+    def _add_links(self, source: int, links: list[Link]) -> None:
+        targets = ((source, link["room"], link["ref"]) for link in links if link["ref"])
+        self._db.executemany("INSERT OR IGNORE INTO linked VALUES (?, ?, ?)", targets)
 
     def _add(self, source: int, reader: Reader, item: Item) -> None:
-        if isinstance(item, Message | Room | Scheduled) and item.links:
-            targets = ((source, link["room"], link["ref"]) for link in item.links if link["ref"])
-            self._db.executemany("INSERT OR IGNORE INTO linked VALUES (?, ?, ?)", targets)
-        if isinstance(item, Message):
-            self._add_message(source, reader, item)
-            return
+        if isinstance(item, Room | Scheduled) and item.links:
+            self._add_links(source, item.links)
         if isinstance(item, Person) and item.avatar:
             item.avatar = self._picture(source, reader, item.avatar, f"the picture of {item.name}")
         elif isinstance(item, Team) and item.logo:
@@ -155,31 +168,35 @@ class Staging:
         self._db.execute("INSERT OR IGNORE INTO items VALUES (?, ?, ?)", row)
 
     def _add_message(self, source: int, reader: Reader, message: Message) -> None:
-        where = f"{message.room}, message {message.ref}"
+        if message.links:
+            self._add_links(source, message.links)
+        where, now_ms = f"{message.room}, message {message.ref}", time.time_ns() // 1_000_000
         # A message from the future would put the log's time ahead.
-        if not (0 < message.time_ms <= time.time() * 1000 and 0 <= message.edited_ms <= time.time() * 1000):
+        if not (0 < message.time_ms <= now_ms and 0 <= message.edited_ms <= now_ms):
             self._add(source, reader, Loss(WRONG_DATE, where))
             return
-        message.files = [self._file(source, reader, file, where) for file in message.files]
-        message.link_preview = self._preview(source, reader, message.link_preview, where)
-        for parent in filter(None, (message.reply_to, message.thread)):
-            self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, message.room, parent))
+        if message.files:
+            message.files = [self._file(source, reader, file, where) for file in message.files]
+        if message.link_preview is not None:
+            message.link_preview = self._preview(source, reader, message.link_preview, where)
+        for parent in {message.reply_to, message.thread}:
+            if parent:
+                self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, message.room, parent))
         if message.reminds_of:
             self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, *message.reminds_of))
         ref = source, message.room, message.ref
-        row = *ref, message.time_ms, message.user, orjson.dumps(message)
+        row = *ref, message.time_ms, message.user, msgspec.json.encode(message)
         if self._db.execute("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?)", row).rowcount:
-            # Readers begin with the newest export, so no newer one has this message.
-            lacking = ((*ref, one, one in message.day_in) for one in message.covered_by)
-            self._db.executemany("INSERT INTO lacked VALUES (?, ?, ?, ?, ?)", lacking)
+            for one in message.covered_by:  # Readers begin with the newest export, so no newer one has this message.
+                self._db.execute("INSERT INTO lacked VALUES (?, ?, ?, ?, ?)", (*ref, one, one in message.day_in))
             return
         self._db.execute(f"DELETE FROM lacked {_ONE_MESSAGE} AND archive = ?", (*ref, message.archive))
-        old = Message(**orjson.loads(self._db.execute(f"SELECT body FROM messages {_ONE_MESSAGE}", ref).fetchone()[0]))
+        old = _message(self._db.execute(f"SELECT body FROM messages {_ONE_MESSAGE}", ref).fetchone()[0])
         if old.time_ms != message.time_ms:
             self._add(source, reader, Loss(SAME_ID, where))
         elif (new := _merged(old, message)) != old:
             self._db.execute(
-                f"UPDATE messages SET user = ?, body = ? {_ONE_MESSAGE}", (new.user, orjson.dumps(new), *ref)
+                f"UPDATE messages SET user = ?, body = ? {_ONE_MESSAGE}", (new.user, msgspec.json.encode(new), *ref)
             )
 
     def _preview(self, source: int, reader: Reader, given: Any, where: str) -> dict[str, Any] | None:
@@ -224,7 +241,8 @@ class Staging:
             except OSError as error:
                 return str(error.strerror)
             with file:
-                found = self.store.add(file)
+                found = self.store.add(file, syncs_name=False)
+            self._has_new_files = True
             self._db.execute("INSERT INTO files VALUES (?, ?, ?, ?, ?)", (*key, os.fsencode(path), *found))
         return found
 
@@ -270,9 +288,9 @@ class Staging:
         found: dict[tuple[int, int, str], bool] = {}
         query = f"SELECT a.source, b.source, a.user, a.body, b.body FROM {_SAME_MESSAGE}"
         for source, other, user, *bodies in self._db.execute(query):
-            one, two = map(orjson.loads, bodies)
-            by_account = {not (each["by_namesake"] or each["guest"] or each["hook"]) for each in (one, two)}
-            if one["text"] == two["text"] and True in by_account:
+            one, two = map(_message, bodies)
+            by_account = {not (each.by_namesake or each.guest or each.hook) for each in (one, two)}
+            if one.text == two.text and True in by_account:
                 found[source, other, user] = found.get((source, other, user), True) and False not in by_account
         return found
 
@@ -319,7 +337,7 @@ class Staging:
     def messages(self) -> Iterator[tuple[int, Message, int]]:
         """In order of time, each with the number of its export and its size."""
         rows = self._db.execute("SELECT source, body FROM messages ORDER BY time_ms, rowid")
-        return ((source, Message(**orjson.loads(body)), len(body)) for source, body in rows)
+        return ((source, _message(body), len(body)) for source, body in rows)
 
     def aliases(self) -> dict[tuple[int, str], str]:
         """Names by the number of an export and an author's ID."""
@@ -337,7 +355,7 @@ class Staging:
         """The people who wrote in a room, the last one first."""
         query = "SELECT user, body FROM messages WHERE source = ? AND room = ? ORDER BY time_ms DESC, rowid DESC"
         rows = self._db.execute(query, (source, room))
-        return list(dict.fromkeys(user for user, body in rows if orjson.loads(body)["hook"] is None))
+        return list(dict.fromkeys(user for user, body in rows if _message(body).hook is None))
 
     def share_a_message(self, room: tuple[int, str], other: tuple[int, str]) -> bool:
         query = "SELECT time_ms, user FROM messages WHERE source = ? AND room = ?"
@@ -363,6 +381,10 @@ class Staging:
         return count, int(size_bytes), first_ms or 1
 
 
+def _message(body: bytes) -> Message:
+    return Message(**orjson.loads(body))
+
+
 def _where(room: str, time_ms: int, user: str) -> str:
     return f"{room}, {rfc3339(time_ms).decode()}, {user}"
 
@@ -381,7 +403,7 @@ def _merged(first: Message, later: Message) -> Message:
     edited = other if other.edited_ms > base.edited_ms else base
     theirs = {file["ID"]: file for file in other.files if file["ID"]}
     files = [theirs.get(file["ID"], file) if _is_hidden(file) else file for file in base.files]
-    return replace(
+    return msgspec.structs.replace(
         base,
         text=edited.text,
         links=edited.links,
