@@ -5,11 +5,14 @@ Frames are those of `snapshot_protocol.py`, with a MAC if the cluster has a key.
 | request | answer |
 |---|---|
 | `{"Want":"keep","Hashes":[…]}` | `{"Holding":n}` (`ipc/file_requests.py`). The peer pulls what it lacks |
-| `{"Want":"file","Hash":…}` | `{"Size":n}` and the bytes; `{}` if the peer lacks the file |
+| `{"Want":"file","Hash":…,"More":[…]}` | `{"Size":n}` and the bytes; `{}` if the peer lacks the file |
 | `{"Want":"piece","Hash":…,"Offset":n,"Size":n}` | `{"Size":n,"Hash":of the piece}` and the bytes; or `{}` |
 | `{"Want":"check","Hash":…}` | `{}`. The peer then hashes its copy, and replaces it if it is damaged |
 | `{"Want":"status"}` | `Files` of `GET /raft` |
 | any other | those of a repair (`node/repair/donor.py`), with `Size` and `Hash` as for a piece |
+
+A handshake costs far more than a small file. So the peer goes on to send the files of `More`, in their order and in the
+same form. It may close the connection after any of them, as version 0.6.0 does after the first.
 
 The bytes need no MAC of their own: the receiver compares them with a SHA-256 that it trusts.
 """
@@ -31,6 +34,7 @@ from raftchat.datadir.bad_sectors import is_read_failure
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
 from raftchat.peers.blocking_connection import READ_SIZE_BYTES, PeerStream
 from raftchat.peers.handshake import HandshakeFailed, Welcome
+from raftchat.peers.key_proof import Mac
 from raftchat.peers.snapshot_protocol import BadTransfer, Frames, frame
 from raftchat.peers.tls import Tls, TlsSocket
 
@@ -42,6 +46,8 @@ AnswerRepair = Callable[[dict[str, Any]], tuple[dict[str, Any], bytes]]
 """From a request to the head and the bytes of its answer."""
 CONNECTIONS_MAX = 256
 """Requests that a node answers at once. Further connections are closed."""
+MORE_MAX_BYTES = 4 << 20
+"""Further files are sent only while an answer stays below this, because a request may be waiting for the first."""
 
 
 class Answer:
@@ -51,8 +57,12 @@ class Answer:
         self._stream = stream
         self._frames = Frames(stream.receiving)
         stream.send(frame(request, stream.sending))
+        self.read_head()
+
+    def read_head(self) -> None:
+        """Go on to the next file, once all bytes of this one are read. Raises ConnectionError if none follows."""
         while (fields := self._frames.next()) is None:
-            self._frames.feed(stream.read())
+            self._frames.feed(self._stream.read())
         self.fields: dict[str, Any] = fields
 
     def number(self, name: str) -> int | None:
@@ -135,20 +145,31 @@ class FileServer:
                 self._holder.check(digest)
             case {"Want": "status"}:
                 stream.sendall(frame(self._holder.status(), mac))
-            case {"Want": "file" | "piece" as want, "Hash": digest} if is_digest(digest):
+            case {"Want": "file", "Hash": digest} if is_digest(digest) and _are_digests(request.get("More", [])):
+                self._send_files(stream, mac, [digest, *request.get("More", [])])
+            case {"Want": "piece", "Hash": digest} if is_digest(digest):
                 if (file := self._holder.open(digest)) is None:
                     stream.sendall(frame({}, mac))
                     return
                 with file, self._checked_if_unreadable(digest):
-                    if want == "file":
-                        stream.sendall(frame({"Size": os.fstat(file.fileno()).st_size}, mac))
-                        _send(stream, file)
-                    else:
-                        send_piece(stream, welcome, {}, _piece(file, request.get("Offset"), request.get("Size")))
+                    send_piece(stream, welcome, {}, _piece(file, request.get("Offset"), request.get("Size")))
             case {"Want": "entries" | "snapshot" | "stored"} if self.answer_repair is not None:
                 send_piece(stream, welcome, *self.answer_repair(request))
             case _:
                 raise BadTransfer("an unknown or malformed request")
+
+    def _send_files(self, stream: socket.socket | TlsSocket, mac: Mac | None, digests: Sequence[str]) -> None:
+        total_bytes = 0
+        for number, digest in enumerate(digests):
+            if (file := self._holder.open(digest)) is None:
+                stream.sendall(frame({}, mac))
+                return
+            with file, self._checked_if_unreadable(digest):
+                total_bytes += (size_bytes := os.fstat(file.fileno()).st_size)
+                if number and total_bytes > MORE_MAX_BYTES:
+                    return
+                stream.sendall(frame({"Size": size_bytes}, mac))
+                _send(stream, file)
 
     @contextlib.contextmanager
     def _checked_if_unreadable(self, digest: str) -> Iterator[None]:
@@ -176,6 +197,10 @@ def read_request(stream: socket.socket | TlsSocket, welcome: Welcome) -> dict[st
 def send_piece(stream: socket.socket | TlsSocket, welcome: Welcome, fields: dict[str, Any], data: bytes) -> None:
     mac = welcome.session.accepted if welcome.session is not None else None
     stream.sendall(frame(fields | {"Size": len(data), "Hash": hashlib.sha256(data).hexdigest()}, mac) + data)
+
+
+def _are_digests(value: object) -> bool:
+    return isinstance(value, list) and all(map(is_digest, value))
 
 
 def _piece(file: IO[bytes], offset: Any, size_bytes: Any) -> bytes:

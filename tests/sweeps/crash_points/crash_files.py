@@ -161,8 +161,13 @@ class _Peer:
 
     @contextmanager
     def ask(self, peer: int, request: dict[str, Any]) -> Iterator[Any]:
-        self._left = next(content for content in (SMALL, LARGE) if digest_of(content) == request["Hash"])
+        self._digests = iter([request["Hash"], *request["More"]])
+        self.read_head()
         yield self
+
+    def read_head(self) -> None:
+        digest = next(self._digests)
+        self._left = next(content for content in (SMALL, LARGE) if digest_of(content) == digest)
 
     def number(self, name: str) -> int:
         return len(self._left)
@@ -175,9 +180,9 @@ class _Peer:
 def _local_files(data_dir: str, commit_index: Callable[[], int] = lambda: 1) -> LocalFiles:
     local = LocalFiles(small_config(), data_dir, _Peer(), commit_index, lambda: None)
 
-    def fetch(digest: str, source: int = 0) -> Future[Holding]:
+    def fetch(digest: str, source: int = 0, more: Sequence[str] = ()) -> Future[Holding]:
         local.puller.fetching[digest] = Future()
-        return _InTurn().submit(local.puller._fetch, digest, source)
+        return _InTurn().submit(local.puller._fetch, digest, source, more)
 
     local.puller.fetch = fetch  # type: ignore[method-assign]
     return local
@@ -201,10 +206,14 @@ class FetchMissing(_FileOperation):
     name = "fetch missing"
 
     def store(self, data_dir: str, say: Say) -> None:
-        local = _local_files(data_dir)
-        for digest in map(digest_of, self.contents):
-            require_stored(local.puller.fetch(digest).result())
+        def arrived(digest: str) -> None:
+            missing.remove(digest)
             say(digest)
+
+        local, missing = _local_files(data_dir), list(map(digest_of, self.contents))
+        local.inventory.arrived = arrived  # type: ignore[method-assign]
+        while missing:
+            require_stored(local.puller.fetch(missing[0], more=missing[1:]).result())
 
 
 class KeepUnflushed(_FileOperation):

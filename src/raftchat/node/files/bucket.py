@@ -217,7 +217,7 @@ class NodeBucket:
 
             self._objects.read(copy, write)
             new.write(*step)
-            self._local.place(new.path, new.finish())
+            self._local.place({new.finish(): new.path})
         self._fetched_bytes += copy.size_bytes
         self._cache.fetched_bytes += copy.size_bytes
 

@@ -6,7 +6,7 @@ import errno
 import logging
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import wait
 from math import inf
 from typing import IO, Any
@@ -91,12 +91,14 @@ class LocalFiles:
             **({"Error": failure} if failure else {}),
         }
 
-    def place(self, temporary: str, digest: str) -> None:
-        """Raises OSError."""
-        self.inventory.promise(digest, boot_ms())
-        self.store.place(temporary, digest)
+    def place(self, temporaries: Mapping[str, str]) -> None:
+        """Name flushed temporary files by their digests, the keys, and flush the directory once. Raises OSError."""
+        for digest, temporary in temporaries.items():
+            self.inventory.promise(digest, boot_ms())
+            self.store.place(temporary, digest)
         self._sync()
-        self.inventory.arrived(digest)
+        for digest in temporaries:
+            self.inventory.arrived(digest)
         self.wake()
 
     def _sync(self) -> None:

@@ -1,4 +1,4 @@
-"""Fetches files from peers, in threads: at once for a request that waits, and one by one for a node that catches up."""
+"""Fetches files from peers, in threads: at once for a request that waits, and in batches for a node that catches up."""
 
 from __future__ import annotations
 
@@ -6,9 +6,10 @@ import logging
 import os
 import threading
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import AbstractContextManager, closing, suppress
+from contextlib import AbstractContextManager, ExitStack, closing, suppress
+from itertools import batched
 from typing import Any, Protocol
 
 from raftchat.console.logs import LogThrottle
@@ -22,6 +23,8 @@ from raftchat.peers.snapshot_protocol import BadTransfer
 log = logging.getLogger(__name__)
 
 _THREADS = 8
+BATCH_FILES = 64
+"""Files that share a connection and a flush of the directory. Each holds a descriptor until the last has arrived."""
 _RETRY_MIN_S, _RETRY_MAX_S = 0.5, 10.0
 _GONE_RETRY_MAX_S = 60.0
 """An operator may put a file that is gone back from a backup, on any member."""
@@ -45,9 +48,9 @@ class Puller:
         inventory: Inventory,
         sources: Sources,
         commit_index: Callable[[], int],
-        place: Callable[[str, str], None],
+        place: Callable[[Mapping[str, str]], None],
     ) -> None:
-        """`place(temporary path, digest)` stores a fetched file."""
+        """`place({digest: temporary path})` stores fetched files, and makes all names in the directory durable."""
         self.fetching: dict[str, Future[Holding]] = {}
         self.fetched_bytes = 0
         self.failure = ""
@@ -68,15 +71,19 @@ class Puller:
         """The names of the threads of `catch_up`."""
         self._throttle = LogThrottle(_LOG_INTERVAL_S, 16)
 
-    def fetch(self, digest: str, source: int = 0) -> Future[Holding]:
-        """Begin to fetch a file, unless that is under way. `source` is asked first. In any thread."""
+    def fetch(self, digest: str, source: int = 0, more: Sequence[str] = ()) -> Future[Holding]:
+        """Begin to fetch a file, unless that is under way. `source` is asked first. In any thread.
+
+        `more`: files to store as well, as far as they come with it. The result says nothing about them.
+        """
         with self._lock:
             now_s = time.monotonic()
             self._failed = {each: failed for each, failed in self._failed.items() if failed[1] > now_s}
             if digest in self._failed and (not source or self._failed[digest][0].result() is not Holding.NOWHERE):
                 return self._failed[digest][0]
             if digest not in self.fetching:
-                self.fetching[digest] = self._threads.submit(self._fetch, digest, source)
+                more = [each for each in more if each not in self.fetching]
+                self.fetching[digest] = self._threads.submit(self._fetch, digest, source, more)
             return self.fetching[digest]
 
     def catch_up(self) -> None:
@@ -95,11 +102,13 @@ class Puller:
         """Other threads change `digests` meanwhile."""
         retry_s = _RETRY_MIN_S
         while True:
-            for digest in list(digests) if isinstance(digests, dict) else digests:
-                if digest not in digests or self._fetch_missing(digest) is Holding.STORED:
-                    retry_s = _RETRY_MIN_S
-                elif digest in digests:
-                    time.sleep(_FAILURE_PAUSE_S)
+            for batch in batched(list(digests) if isinstance(digests, dict) else digests, BATCH_FILES, strict=False):
+                for number, digest in enumerate(batch, 1):
+                    more = (each for each in batch[number:] if each in digests)
+                    if digest not in digests or self._fetch_missing(digest, list(more)) is Holding.STORED:
+                        retry_s = _RETRY_MIN_S
+                    elif digest in digests:
+                        time.sleep(_FAILURE_PAUSE_S)
             with self._lock:
                 if not digests:
                     self._running.remove(name)
@@ -107,9 +116,9 @@ class Puller:
             time.sleep(retry_s)
             retry_s = min(retry_max_s, 2 * retry_s)
 
-    def _fetch_missing(self, digest: str) -> Holding:
+    def _fetch_missing(self, digest: str, more: Sequence[str]) -> Holding:
         asks_all = self._sources.are_current()
-        of_peers = self.fetch(digest).result()
+        of_peers = self.fetch(digest, more=more).result()
         if self.from_bucket is None or of_peers in (Holding.STORED, Holding.DISK_FULL):
             return of_peers
         if (holding := self.from_bucket(digest)) is Holding.STORED:
@@ -120,14 +129,16 @@ class Puller:
             self._give_up(digest)
         return holding
 
-    def _fetch(self, digest: str, source: int) -> Holding:
+    def _fetch(self, digest: str, source: int, more: Sequence[str]) -> Holding:
         holding = Holding.FAILED
         try:
             if self._inventory.has(digest) or self._is_repaired(digest):  # An operator may have copied it here.
-                self._inventory.arrived(digest)
-                holding = Holding.STORED
+                with suppress(OSError):
+                    self._place({})  # Or it belongs to a batch whose flush is under way, or was never reached.
+                    self._inventory.arrived(digest)
+                    holding = Holding.STORED
             else:
-                holding = self._fetch_from_any(digest, source)
+                holding = self._fetch_from_any(digest, source, more)
             return holding
         finally:
             with self._lock:
@@ -146,11 +157,11 @@ class Puller:
                 self._damaged_as[digest] = stamp
         return False
 
-    def _fetch_from_any(self, digest: str, source: int) -> Holding:
+    def _fetch_from_any(self, digest: str, source: int, more: Sequence[str]) -> Holding:
         holding, reason, asks_all = Holding.NOWHERE, "", self._sources.are_current()
         for peer in sorted(self._sources.others(), key=lambda peer: peer != source):
             try:
-                if self._fetch_from(peer, digest):
+                if self._fetch_from(peer, digest, more):
                     self.failure = ""
                     return Holding.STORED
             except FAILURES as error:
@@ -176,25 +187,37 @@ class Puller:
                     extra={"path": self._store.path(digest)},
                 )
 
-    def _fetch_from(self, peer: int, digest: str) -> bool:
-        """False if the peer lacks the file."""
+    def _fetch_from(self, peer: int, digest: str, more: Sequence[str]) -> bool:
+        """False if the peer lacks the first file.
+
+        If the peer fails at a later one, that only ends the batch: the file comes first in the next request.
+        """
         self._store.require_space(0)
-        with self._sources.ask(peer, {"Want": "file", "Hash": digest}) as answer:
-            if (size_bytes := answer.number("Size")) is None:
-                return False
-            self._store.require_space(size_bytes)
-            buffer = memoryview(bytearray(min(size_bytes, STEP_BYTES)))
-            with closing(NewFile(self._store, self._commit_index)) as new:
-                while new.size_bytes < size_bytes:
-                    new.write(answer.fill(buffer[: size_bytes - new.size_bytes]))
-                if new.finish() != digest:
-                    # Else the peer would count its copy as good, and send it at every retry.
-                    with suppress(*FAILURES), self._sources.ask(peer, {"Want": "check", "Hash": digest}):
-                        pass
-                    raise BadTransfer("its copy is damaged")
-                self._place(new.path, digest)
-        self.fetched_bytes += size_bytes
-        return True
+        received: dict[str, NewFile] = {}
+        with ExitStack() as temporaries:
+            try:
+                with self._sources.ask(peer, {"Want": "file", "Hash": digest, "More": more}) as answer:
+                    for each in (digest, *more):
+                        if received:
+                            answer.read_head()
+                        if (size_bytes := answer.number("Size")) is None:
+                            break
+                        self._store.require_space(size_bytes)
+                        new = temporaries.enter_context(closing(NewFile(self._store, self._commit_index)))
+                        if _received(answer, new, size_bytes) != each:
+                            # Else the peer would count its copy as good, and send it at every retry.
+                            with suppress(*FAILURES), self._sources.ask(peer, {"Want": "check", "Hash": each}):
+                                pass
+                            raise BadTransfer("its copy is damaged")
+                        received[each] = new
+            except ConnectionError, TimeoutError, BadTransfer:
+                if not received:
+                    raise
+            finally:
+                if received:
+                    self._place({each: new.path for each, new in received.items()})
+                    self.fetched_bytes += sum(new.size_bytes for new in received.values())
+        return bool(received)
 
     def piece(self, request: dict[str, Any]) -> tuple[Holding, bytes]:
         """Read a part of a file from any peer, without storing it. Blocks."""
@@ -206,3 +229,11 @@ class Puller:
                 lacking += 1
         is_gone = asks_all and lacking == len(peers) and not self._inventory.has(request["Hash"])
         return Holding.NOWHERE if is_gone else Holding.FAILED, b""
+
+
+def _received(answer: Answer, new: NewFile, size_bytes: int) -> str:
+    """Write the answer's next bytes to the file, flush it, and return its digest."""
+    buffer = memoryview(bytearray(min(size_bytes, STEP_BYTES)))
+    while new.size_bytes < size_bytes:
+        new.write(answer.fill(buffer[: size_bytes - new.size_bytes]))
+    return new.finish()

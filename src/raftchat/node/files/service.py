@@ -95,8 +95,8 @@ class FileService:
     async def _answer(self, request: dict[str, Any]) -> tuple[Holding, bytes]:
         match request:
             case {"Want": "keep", "Hashes": digests, "New": new}:
-                for digest, temporary in new.items():
-                    await self._in_thread(self._raft.node_id, self.local.place, temporary, digest)
+                if new:
+                    await self._in_thread(self._raft.node_id, self.local.place, new)
                 return await self._on_majority(digests), b""
             case {"Want": "piece", "Hash": digest, "Offset": start, "Size": size_bytes, "Object": known}:
                 return await self._offloaded_piece(BucketObject(*known), range(start, start + size_bytes))
