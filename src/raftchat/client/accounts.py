@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal
@@ -17,6 +17,7 @@ from raftchat.client.generated.answers import (
 )
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import code_in, names, only_given
+from raftchat.client.paging import Pages, paged
 from raftchat.client.paths import user_path
 
 
@@ -99,10 +100,11 @@ class AccountCalls(PlainCalls):
         """End all your sessions but this one, or all sessions of `user`."""
         await self._request("DELETE", f"{_account_path(user)}/sessions")
 
-    async def users(self, contains: str = "") -> AsyncIterator[Account]:
+    @paged
+    async def users(self, contains: str = "") -> Pages[Account]:
         """Every account whose name contains this text. For administrators; others have `people`."""
-        async for value in self._items("/users", only_given({"contains": contains or None})):
-            yield Account.from_json(value)
+        async for page in self._pages("/users", only_given({"contains": contains or None})):
+            yield map(Account.from_json, page)
 
     async def create_user(
         self, user: str, password: str, *, role: str | None = None, until: datetime | None = None

@@ -159,12 +159,11 @@ class Connection:
         warn_of_dropped_fields(response.headers)
         return response.json() if response.content else None
 
-    async def _items(self, path: str, params: Mapping[str, Any]) -> AsyncIterator[Any]:
-        """The items of a list. Each page is read when it is needed, from the link in the page before it."""
+    async def _pages(self, path: str, params: Mapping[str, Any]) -> AsyncIterator[list[Any]]:
+        """The pages of a list. Each is read when it is needed, from the link in the page before it."""
         while True:
             response = await self._request("GET", path, params=params)
-            for value in response.json():
-                yield value
+            yield response.json()
             if "next" not in response.links:
                 return
             params = dict(httpx2.URL(response.links["next"]["url"]).params)

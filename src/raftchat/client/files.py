@@ -6,7 +6,6 @@ import asyncio
 import hashlib
 import io
 import os
-from collections.abc import AsyncIterator
 from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from typing import IO
@@ -19,6 +18,7 @@ from raftchat.client.generated.answers import (
 )
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.paging import Pages, paged
 from raftchat.client.paths import segment
 from raftchat.client.values import File
 
@@ -78,10 +78,11 @@ class FileCalls(PlainCalls):
         if found.hexdigest() != file.hash:
             raise ClientError(f"the bytes of {file.name!r} do not match its hash")
 
-    async def room_files(self, room: str, *, before: int | None = None) -> AsyncIterator[Message]:
+    @paged
+    async def room_files(self, room: str, *, before: int | None = None) -> Pages[Message]:
         """The messages of a room that have `files`, newest first. `before`: only lower IDs."""
-        async for value in self._items(f"{await self._room_path(room)}/files", only_given({"before": before})):
-            yield Message.from_json(value)
+        async for page in self._pages(f"{await self._room_path(room)}/files", only_given({"before": before})):
+            yield map(Message.from_json, page)
 
     async def set_avatar(self, picture: bytes | None) -> None:
         """Set your picture: a PNG, JPEG, GIF or WebP. None removes it."""

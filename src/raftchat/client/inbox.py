@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import Iterable
 from itertools import batched
 
 from raftchat.client.generated.answers import (
@@ -12,6 +12,7 @@ from raftchat.client.generated.answers import (
 )
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.paging import Pages, paged
 from raftchat.client.paths import segment
 
 _THREADS_MAX = 100
@@ -19,6 +20,7 @@ _THREADS_MAX = 100
 
 
 class InboxCalls(PlainCalls):
+    @paged
     async def inbox(
         self,
         *,
@@ -27,7 +29,7 @@ class InboxCalls(PlainCalls):
         collapse: bool = False,
         personal: bool = False,
         questions: bool = False,
-    ) -> AsyncIterator[InboxItem]:
+    ) -> Pages[InboxItem]:
         """Direct messages, mentions, keywords, and replies in threads that you follow, newest first.
 
         With `collapse`, each page that is fetched leaves out a thread's older replies. `personal` keeps only direct
@@ -35,13 +37,14 @@ class InboxCalls(PlainCalls):
         """
         flags = {"collapse": collapse or None, "personal": personal or None, "questions": questions or None}
         query = only_given({"unread": unread, "before": before} | flags)
-        async for value in self._items("/me/inbox", query):
-            yield InboxItem.from_json(value)
+        async for page in self._pages("/me/inbox", query):
+            yield map(InboxItem.from_json, page)
 
-    async def unread_rooms(self) -> AsyncIterator[UnreadRoom]:
+    @paged
+    async def unread_rooms(self) -> Pages[UnreadRoom]:
         """Your unread rooms with their busiest threads, starred rooms first. To clear one, mark it read to `up_to`."""
-        async for value in self._items("/me/inbox/rooms", {}):
-            yield UnreadRoom.from_json(value)
+        async for page in self._pages("/me/inbox/rooms", {}):
+            yield map(UnreadRoom.from_json, page)
 
     async def my_threads(self, room: str, ids: Iterable[int]) -> tuple[MyThread, ...]:
         """The threads that begin with these messages, in their order. A room that you cannot see has none."""

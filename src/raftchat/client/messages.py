@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
@@ -17,6 +17,7 @@ from raftchat.client.generated.answers import (
 )
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.paging import Pages, paged
 from raftchat.client.values import File, Layout
 
 _PAGE_LIMIT = 1000
@@ -168,13 +169,13 @@ class MessageCalls(PlainCalls):
         messages = tuple(Message.from_json(value) for value in response.json())
         return Page(messages, 'rel="prev"' in link, 'rel="next"' in link)
 
-    async def history(self, room: str, *, after: int = 0, thread: int | None = None) -> AsyncIterator[Message]:
+    @paged
+    async def history(self, room: str, *, after: int = 0, thread: int | None = None) -> Pages[Message]:
         """Every message of a room or thread with a higher ID, oldest first, page by page, until there are no more."""
         room = await self.resolve_room(room)
         while True:
             page = await self.messages(room, after=after, thread=thread, limit=_PAGE_LIMIT)
-            for message in page.messages:
-                yield message
+            yield page.messages
             if not page.newer or not page.messages:
                 return
             after = page.messages[-1].id

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -13,6 +12,7 @@ from raftchat.client.generated.answers import (
 )
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.paging import Pages, paged
 from raftchat.client.paths import room_path, segment
 
 
@@ -43,21 +43,22 @@ class RoomCalls(PlainCalls):
         more = 'rel="next"' in response.headers.get("link", "")
         return RoomPage(tuple(Room.from_json(value) for value in response.json()), more)
 
-    async def all_rooms(self, *, prefix: str = "") -> AsyncIterator[Room]:
+    @paged
+    async def all_rooms(self, *, prefix: str = "") -> Pages[Room]:
         """Every room, in order of names, page by page."""
         after = ""
         while True:
             page = await self.rooms(prefix=prefix, after=after)
-            for room in page.rooms:
-                yield room
+            yield page.rooms
             if not page.more or not page.rooms:
                 return
             after = page.rooms[-1].name
 
-    async def my_rooms(self, *, prefix: str = "") -> AsyncIterator[MyRoom]:
+    @paged
+    async def my_rooms(self, *, prefix: str = "") -> Pages[MyRoom]:
         """Every room as your account has it, in order of names."""
-        async for value in self._items("/me/rooms", {"prefix": prefix}):
-            yield MyRoom.from_json(value)
+        async for page in self._pages("/me/rooms", {"prefix": prefix}):
+            yield map(MyRoom.from_json, page)
 
     async def create_room(self, room: str) -> None:
         """Create a public room that stays without messages."""

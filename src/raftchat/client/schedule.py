@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import Sequence
 from datetime import datetime
 from typing import Any, Literal
 
@@ -11,6 +11,7 @@ from raftchat.client.generated.answers import (
 )
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given, time_text
+from raftchat.client.paging import Pages, paged
 from raftchat.client.values import File, Repeat
 
 
@@ -49,10 +50,11 @@ class ScheduleCalls(PlainCalls):
         response = await self._request("POST", path, key=self._key(key), json=body | _when(at))
         return int(response.json()["ID"])
 
-    async def scheduled(self, *, language: str = "") -> AsyncIterator[Scheduled]:
+    @paged
+    async def scheduled(self, *, language: str = "") -> Pages[Scheduled]:
         """Your messages and reminders that wait, and those that could not be posted, with why in `language`."""
-        async for value in self._items("/me/scheduled", {"language": language} if language else {}):
-            yield Scheduled.from_json(value)
+        async for page in self._pages("/me/scheduled", {"language": language} if language else {}):
+            yield map(Scheduled.from_json, page)
 
     async def change_scheduled(
         self,

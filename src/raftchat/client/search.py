@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
@@ -11,6 +11,7 @@ from raftchat.client.generated.answers import (
 )
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.paging import Pages, paged
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +71,7 @@ class Found:
 
 
 class SearchCalls(PlainCalls):
+    @paged
     def search(
         self,
         query: str,
@@ -81,7 +83,7 @@ class SearchCalls(PlainCalls):
         by_relevance: bool = False,
         match: Literal["exact", "similar", "fuzzy"] | None = None,
         notes: bool = False,
-    ) -> AsyncIterator[Found]:
+    ) -> Pages[Found]:
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs.
 
         Dates are days in `time_zone`, such as "Europe/Berlin". A node that does not know it uses the offset.
@@ -101,14 +103,16 @@ class SearchCalls(PlainCalls):
             params["order"] = "oldest" if oldest_first else "relevance"
         return self._found("/search", params, before)
 
-    def mentions(self, *, before: int | None = None) -> AsyncIterator[Found]:
+    @paged
+    def mentions(self, *, before: int | None = None) -> Pages[Found]:
         """The messages that mention your account, newest first."""
         return self._found("/me/mentions", {}, before)
 
-    def saved(self, *, before: int | None = None) -> AsyncIterator[Found]:
+    @paged
+    def saved(self, *, before: int | None = None) -> Pages[Found]:
         """The messages that your account has saved, newest first."""
         return self._found("/me/saved", {}, before)
 
-    async def _found(self, path: str, params: Mapping[str, Any], before: int | None) -> AsyncIterator[Found]:
-        async for value in self._items(path, only_given({**params, "before": before})):
-            yield Found.from_json(value)
+    async def _found(self, path: str, params: Mapping[str, Any], before: int | None) -> Pages[Found]:
+        async for page in self._pages(path, only_given({**params, "before": before})):
+            yield map(Found.from_json, page)

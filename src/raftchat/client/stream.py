@@ -166,6 +166,18 @@ class Stream:
                 return event
         raise StopAsyncIteration
 
+    def _arrived(self) -> Event | None:
+        """The next event, if it needs no wait. None with `presence`, because `online` must not run ahead of them."""
+        frames, event = self._frames, None
+        while event is None and not frames.empty() and not self._flags.get("presence"):
+            frame = frames.get_nowait()
+            frames.task_done()
+            if isinstance(frame, Exception):
+                frames.put_nowait(frame)  # It was the last, and the next wait raises it.
+                break
+            event = self._take(frame)
+        return event
+
     async def _next_frame(self) -> dict[str, Any]:
         """An empty frame only wakes the consumer: a node has answered, or the stream is closed."""
         if self._is_awaited:

@@ -10,6 +10,7 @@ import asyncio
 import contextlib
 import functools
 import inspect
+from collections import deque
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Sequence
 from random import Random
 from ssl import SSLContext
@@ -23,8 +24,14 @@ from raftchat.client.errors import Unreachable
 from raftchat.client.events import Event
 from raftchat.client.generated.sync_calls import SyncPlainCalls
 from raftchat.client.loop_thread import Call, Closed, LoopThread
+from raftchat.client.paging import pages_of
 from raftchat.client.stream import Stream
 from raftchat.client.timing import Clock
+
+_AHEAD_EVENTS = 256
+
+type _Ahead = deque[tuple[Event, int | None, int | None]]
+"""Events that a `Stream` has given, each with its position and epoch after that event."""
 
 
 class SyncStream:
@@ -38,7 +45,8 @@ class SyncStream:
         self._stream = stream
         self._loop = loop
         self._client = client
-        self._coming: Call[Event | None] | None = None
+        self._ahead: _Ahead = deque()
+        self._coming: Call[None] | None = None
         """A wait that timed out or was interrupted. The next wait takes it over, so its event is not lost."""
         self.position = stream.position
         """All of this stream's events up to and including this ID were delivered. None: it was never entered."""
@@ -65,7 +73,8 @@ class SyncStream:
         return self
 
     async def _enter(self) -> None:
-        # The inner stream may be ahead by an event that nobody received.
+        # The inner stream may be ahead by events that nobody received.
+        self._ahead.clear()
         self._stream.position, self._stream.epoch = self.position, self.epoch
         patience_s, urls = self._client._patience_s, self._client._nodes.urls
         try:
@@ -87,18 +96,19 @@ class SyncStream:
 
     def next(self, timeout_s: float | None = None) -> Event:
         """The next event. Raises TimeoutError, after which the stream goes on, and StopIteration if it is closed."""
-        try:
-            coming = self._coming = self._coming or Call(functools.partial(_next, self._stream))
-            self._loop.begin(coming)
-            if not coming.wait(timeout_s):
-                raise TimeoutError(f"no event within {timeout_s} s")
-            self._coming = None
-            event = coming.result()
-        except Closed:
-            event = None
-        if event is None:
+        if self._coming or not self._ahead:
+            with contextlib.suppress(Closed):
+                coming = self._coming = self._coming or Call(functools.partial(_read_ahead, self._stream, self._ahead))
+                self._loop.begin(coming)
+                if not coming.wait(timeout_s):
+                    raise TimeoutError(f"no event within {timeout_s} s")
+                self._coming = None
+                coming.result()
+        elif not self._stream._closed:
+            self._stream._save(self.position, self.epoch)
+        if self._stream._closed or not self._ahead:
             raise StopIteration
-        self.position, self.epoch = self._stream.position, self._stream.epoch
+        event, self.position, self.epoch = self._ahead.popleft()
         return event
 
     def close(self) -> None:
@@ -108,8 +118,14 @@ class SyncStream:
         self._coming = None
 
 
-async def _next[T](items: AsyncIterator[T]) -> T | None:
-    return await anext(items, None)
+async def _read_ahead(stream: Stream, ahead: _Ahead) -> None:
+    """Wait for one event, and take those that have arrived with it, since each change of threads is costly."""
+    event = await anext(stream, None)
+    while event is not None:
+        ahead.append((event, stream.position, stream.epoch))
+        if (event := stream._arrived()) is None and len(ahead) < _AHEAD_EVENTS:
+            await asyncio.sleep(0)  # The stream's reader may hold further frames, for which its queue had no room.
+            event = stream._arrived()
 
 
 def _like[F: Callable[..., Any]](method: Callable[..., Any], twin: F) -> F:
@@ -135,9 +151,9 @@ def _each[**P, T](
     method: Callable[Concatenate[Client, P], AsyncIterator[T]],
 ) -> Callable[Concatenate[SyncClient, P], Iterator[T]]:
     def each(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
-        items = method(self._client, *args, **kwargs)
-        while (item := self._loop.run(lambda: _next(items))) is not None:
-            yield item
+        pages = pages_of(method)(self._client, *args, **kwargs)
+        while (page := self._loop.run(lambda: anext(pages, None))) is not None:
+            yield from page
 
     return _like(method, each)
 

@@ -6,6 +6,7 @@ import asyncio
 import gc
 import io
 import itertools
+import json
 import signal
 import subprocess
 import sys
@@ -19,7 +20,19 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from raftchat.client import Arrival, Client, Deleted, Edited, Refused, SyncClient, Unknown, Unreachable
+from raftchat.client import (
+    Arrival,
+    Client,
+    Deleted,
+    Edited,
+    Presence,
+    Refused,
+    SyncClient,
+    SyncStream,
+    Unknown,
+    Unreachable,
+)
+from raftchat.client.loop_thread import LoopThread
 from tests.support.nodes.cluster import free_port
 from tests.support.repository import ROOT
 from tests.support.server.files import running_archive
@@ -194,6 +207,62 @@ def test_an_event_that_comes_after_a_timeout_is_not_lost(chat: SyncClient, reent
         if reenters:
             stream.__enter__()
         assert stream.next(10) == Arrival("general", chat.message("general", posted.id))
+
+
+def test_an_iterator_changes_threads_once_for_each_page_and_reads_none_ahead(monkeypatch) -> None:
+    accounts = [{"ID": id, "User": f"user{id}", "Role": "member"} for id in range(1, 4)]
+    first = httpx2.Response(200, json=accounts, headers={"Link": '</users?after=3>; rel="next"'})
+    rest, calls, begin = Rest(first, httpx2.Response(200, json=accounts)), [], LoopThread.begin
+    monkeypatch.setattr(LoopThread, "begin", lambda loop, call: begin(loop, calls.append(call) or call))
+    with SyncClient("http://a:1", transport=httpx2.MockTransport(rest)) as chat:
+        users = chat.users()
+        assert [each.id for each in itertools.islice(users, 3)] == [1, 2, 3]
+        assert (len(calls), len(rest.requests)) == (1, 1)
+        assert next(users).id == 1
+        users.close()
+        assert (len(calls), len(rest.requests)) == (2, 2)
+
+
+def arrive(stream: SyncStream, *frames: dict | Exception) -> None:
+    """Queue these as if the stream's connection had delivered them together."""
+
+    async def queue() -> None:
+        for frame in frames:
+            stream._stream._frames.put_nowait(frame)
+
+    stream._loop.run(queue)
+
+
+def test_events_that_arrive_together_change_threads_together_and_an_error_follows_them(chat: SyncClient) -> None:
+    with chat.stream(["r"]) as stream:
+        first = stream.position + 10
+        deletions = [{"RoomName": "r", "Deleted": {"ID": 1}, "Index": first + number} for number in range(3)]
+        arrive(stream, deletions[0], {"Heartbeat": first}, *deletions[1:], Unreachable("no more"))
+        assert (stream.next(10), stream.position, len(stream._ahead)) == (Deleted("r", 1, first), first, 2)
+        assert [(stream.next(0).index, stream.position) for _ in range(2)] == [(first + 1,) * 2, (first + 2,) * 2]
+        with pytest.raises(Unreachable, match="no more"):
+            stream.next(10)
+
+
+def test_events_that_were_read_ahead_count_as_undelivered(chat: SyncClient, tmp_path: Path) -> None:
+    with chat.stream(["r"], position_file=(file := tmp_path / "position")) as stream:
+        ids = [chat.post("r", text).id for text in "abc"]
+        wait_for("the frames", lambda: stream._stream._frames.qsize() >= 3, 10)
+        assert [stream.next(10).message.id for _ in "ab"] == ids[:2]
+        assert json.loads(file.read_text())["since"] == ids[0], "the second event is still being handled"
+    assert (list(stream), json.loads(file.read_text())["since"]) == ([], ids[1])
+    with stream:
+        assert stream.next(10).message.id == ids[2]
+        with pytest.raises(TimeoutError):
+            stream.next(0.01)
+
+
+def test_who_is_online_does_not_run_ahead_of_the_events(chat: SyncClient) -> None:
+    with chat.stream(["r"], presence=True) as stream:
+        arrive(stream, *({"Presence": {"User": user, "Online": True}} for user in ("ada", "bob")))
+        while stream.next(10) != Presence("ada", True):
+            pass
+        assert stream.online & {"ada", "bob"} == {"ada"}
 
 
 @pytest.mark.parametrize("what", ["stream", "client"])
