@@ -96,6 +96,12 @@ class References:
         rows = self._in_room.scan(key, start=(floor,), stop=(before,), reverse=True)
         return map(_first, groupby((row for row in rows if row[1] != LINK_POSITION), _first))
 
+    def size_of(self, digest: str) -> int | None:
+        """None if no message shows the file."""
+        raw = bytes.fromhex(digest)
+        use = next(self._uses.scan(raw), None)
+        return None if use is None else next((row[2] for row in self._in_room.scan(*use) if row[1] == raw), None)
+
     def shows(self, key: bytes, message_id: int, digest: str) -> bool:
         return digest in self.digests_of(key, message_id)
 

@@ -97,6 +97,10 @@ class Files(TablePart):
         """None unless the file is an avatar, an emoji or the logo."""
         return self._picture_sizes.get(digest)
 
+    def size_of(self, digest: str) -> int | None:
+        """None unless the file is a picture, or a message shows it."""
+        return self.picture_size(digest) or self.references.size_of(digest)
+
     def shown(self) -> Iterator[str]:
         """The files of messages, scheduled messages and pictures, each once."""
         yield from self.references.digests()

@@ -28,7 +28,9 @@ class Download(Response):
     def __init__(
         self, services: Services, file: Attachment, *, as_attachment: bool, caching: bytes = _IMMUTABLE
     ) -> None:
+        """`file`: as `readable_file` has just returned it."""
         super().__init__()
+        self._checked_index: int | None = services.replica.applied_index
         self._services = services
         self._file = file
         self._as_attachment = as_attachment
@@ -47,7 +49,7 @@ class Download(Response):
         is_same = header_of(scope, b"if-range") in (None, tag)
         part = wanted_range(header_of(scope, b"range"), file["Size"]) if is_same else None
         wanted = part or range(file["Size"])
-        reader = FileReader(services, file)
+        reader = FileReader(services, file, at_once=True)
         data = await self._next(scope, reader, wanted)
         kind, head = file["Type"], b"" if wanted.start else data
         if kind == BINARY:
@@ -76,9 +78,10 @@ class Download(Response):
 
     async def _next(self, scope: Scope, reader: FileReader, wanted: range) -> bytes:
         data, session = await reader.read(wanted), session_of(scope)
-        if (
-            not is_current(self._services, session)
-            or readable_file(self._services, session, self._file["Hash"]) is None
+        # The route's check holds for the first piece, unless the state has changed since.
+        is_checked, self._checked_index = self._services.replica.applied_index == self._checked_index, None
+        if not is_current(self._services, session) or not (
+            is_checked or readable_file(self._services, session, self._file["Hash"])
         ):
             raise Problem("file_not_found")
         if self._file["Hash"] != self._services.replica.state.files.logo:

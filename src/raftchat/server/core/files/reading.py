@@ -14,17 +14,23 @@ from typing import Any
 
 from raftchat.chat.files.attachments import Attachment
 from raftchat.datadir.bad_sectors import reading
+from raftchat.datadir.cached_files import read_if_cached
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
 from raftchat.server.core.files.checksums import Checksums, Examination, Stamp
 from raftchat.server.core.files.worker_files import WorkerFiles
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 
+_AT_ONCE_MAX_BYTES = 128 * 1024
+"""Hashing this much holds up the event loop about as long as handing it to a thread does."""
+
 
 class FileReader:
     """For one request. Its methods raise Problem `file_unavailable` or `file_gone`."""
 
-    def __init__(self, services: Services, file: Attachment) -> None:
+    def __init__(self, services: Services, file: Attachment, *, at_once: bool = False) -> None:
+        """`at_once`: a small file may be read without a pause. A loop over many files would then stall the worker."""
+        self._at_once = at_once and file["Size"] <= _AT_ONCE_MAX_BYTES
         self._link = services.link
         self._replica = services.replica
         self._known = WorkerFiles.of(services).known
@@ -46,11 +52,16 @@ class FileReader:
         """The first bytes of `wanted`, up to the end of their piece."""
         number, skipped_bytes = divmod(wanted.start, PIECE_MAX_BYTES)
         if len(self._numbers) <= 1:
-            piece = await self._piece(0, self._is_whole_file)
+            piece = self._cached_copy() or await self._piece(0, self._is_whole_file)
         else:
             self._checksums = self._checksums or await self._find_checksums()
             piece = await self._piece(number, partial(self._checksums.match, number))
         return piece[skipped_bytes : skipped_bytes + len(wanted)]
+
+    def _cached_copy(self) -> bytes | None:
+        """None leaves all else to the thread, also the report of damage."""
+        data = read_if_cached(self._path, self._size_bytes) if self._at_once else None
+        return data if data and self._is_whole_file(data) else None
 
     def _is_whole_file(self, piece: bytes) -> bool:
         examination = Examination()

@@ -72,7 +72,8 @@ class CommandCycle(FastCycle):
         return f"{self._head.method} {self._segment.decode()}"
 
     def _run(self, session: Session | None) -> None:
-        require_writable(session)
+        if self.changes:
+            require_writable(session)
         head, protocol = self._head, self._protocol
         scope = {
             "type": "http",

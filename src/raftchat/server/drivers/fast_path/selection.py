@@ -17,6 +17,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.pages import Pages
 from raftchat.server.drivers.fast_path.commands import CommandHead, ParsedCommand
 from raftchat.server.drivers.fast_path.cycle import Connection, MakeCycle
+from raftchat.server.drivers.fast_path.downloads import DownloadHead
 from raftchat.server.drivers.fast_path.pages import page_head
 from raftchat.server.drivers.fast_path.posts import ParsedPost, body_max_bytes, post_head
 from raftchat.server.drivers.oauth.endpoints import has_access_token
@@ -124,11 +125,11 @@ class Selection:
         scope = {"headers": headers}
         if credential is None or not self._replica.caught_up:
             return None
-        if not passes_always(services, scope, with_cookie=credential.is_cookie):
-            return None
         method, is_bodiless = protocol.parser.get_method().decode(), not head.size_bytes and head.key is None
+        if not (is_bodiless if method == "GET" else passes_always(services, scope, with_cookie=credential.is_cookie)):
+            return None
         named, cors = self._proxies.named_client(headers), cors_of(services, scope)
-        shared = CommandHead(
+        shared = (DownloadHead if method == "GET" else CommandHead)(
             services, self._router, method, headers, head.keep_alive, is_bodiless, credential, named, cors
         )
         make = shared.for_path(protocol.url)

@@ -73,6 +73,7 @@ async def _upload_file(services: Services, request: Request) -> Response:
         api.flag("download", "`true`: always as an attachment."),
         *api.CONSISTENCY,
     ],
+    is_frequent=True,
 )
 async def _get_file(services: Services, request: Request) -> Response:
     query, digest = query_of(services, request), request.path_params["hash"]
