@@ -264,10 +264,11 @@ class SlackReader:
             for one, (at_s, _) in self._recency.items()
             if at_s >= recency_s and one.archive is not export.archive and one.shows_deletions(export, name)
         ]
+        shown, shown_in_full = printable(name), self._where(export, name)
         for number, event in enumerate(events, 1):
             # Without the export's name, so that the report has what several exports share only once.
-            where = f"{printable(name)}, message {number}"
-            for item in checked(self._event(room, event, where), f"{self._where(export, name)}, message {number}"):
+            where = f"{shown}, message {number}"
+            for item in checked(self._event(room, event, where), f"{shown_in_full}, message {number}"):
                 if len(archives) > 1 and isinstance(item, Message):
                     item.archive = archives.index(export.archive)
                     covering = [each for each in newer if each.covers(room, float(item.ref))]
@@ -310,7 +311,7 @@ class SlackReader:
         if not is_bot and attachments and (event.get("text") or event.get("blocks")):
             previews = [one for one in attachments if _is_preview(one)]
             attachments = [one for one in attachments if not _is_preview(one)]
-        attachments = list(slack_forwards.flattened(attachments))
+        attachments = list(slack_forwards.flattened(attachments)) if attachments else []
         content = {**event, "attachments": list(map(slack_forwards.as_quote, attachments))}
         message = Message(room, ts, _ms(ts), user, markdown_of(content, self._names, self._links.names))
         if is_bot and has_controls(event):
@@ -321,7 +322,8 @@ class SlackReader:
         message.hook = {"ID": 0} if is_bot else None
         message.reply_to = "" if (parent := str(event.get("thread_ts") or ts)) == ts else parent
         message.thread_only = bool(message.reply_to) and event.get("subtype") not in _BROADCASTS
-        message.edited_ms = _ms((event.get("edited") or {}).get("ts") or 0)
+        if edited := event.get("edited"):
+            message.edited_ms = _ms(edited.get("ts") or 0)
         message.pinned = bool(event.get("pinned_to")) or (room, ts) in self._pins
         shared = [event["file"]] if event.get("file") and event.get("subtype") != "file_comment" else []
         # Until 2018, reactions belonged to the file or the comment.
@@ -333,16 +335,19 @@ class SlackReader:
             if (reaction.get("count") or 0) > len(users):
                 yield Loss("reactions whose people the export does not name", where)
         own_files = event.get("files") or shared
-        message.pinned |= any((room, file.get("id")) in self._pins for file in own_files)
-        for file in slack_forwards.all_files(own_files, attachments):
+        if own_files:
+            message.pinned |= any((room, file.get("id")) in self._pins for file in own_files)
+        for file in slack_forwards.all_files(own_files, attachments) if own_files or attachments else ():
             yield from slack_fields.unused_of_file(file, text(event.get("text")), where)
             if file.get("is_external") and file.get("url_private"):
                 line = f"{literal(_file_name(file))}: {finished(link(url_of(file['url_private']), ''))}"
                 message.text = f"{message.text}\n{line}".lstrip()
             else:
                 message.files.append(self._file(file))
-        message.text, message.links = self._links.found_in(_TOKEN.sub("", message.text))
-        message.link_preview = first_preview(previews, message.text)
+        if "=xoxe-" in message.text:
+            message.text = _TOKEN.sub("", message.text)
+        message.text, message.links = self._links.found_in(message.text)
+        message.link_preview = first_preview(previews, message.text) if previews else None
         if len(previews) > bool(message.link_preview):
             yield Loss("preview of a link", where)
         elif previews and (previews[0].get("image_url") or previews[0].get("thumb_url")):

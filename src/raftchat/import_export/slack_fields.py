@@ -89,9 +89,9 @@ def unused_of_message(
     """
     yield from _unused("message", event, where)
     yield from _unused("message.edited", event.get("edited"), where)
-    for one in parts_of(event.get("reactions")):
+    for one in parts_of(event["reactions"]) if "reactions" in event else ():
         yield from _unused("message.reactions", one, where)
-    for one in parts_of(list(attachments)):
+    for one in parts_of(list(attachments)) if attachments else ():
         yield from _unused("message.forward" if is_forward(one) else "message.attachments", one, where)
         for field in parts_of(one.get("fields")):
             yield from _unused("message.attachments.fields", field, where)
@@ -125,7 +125,9 @@ def _kinds(limit: Mapping[str, Any]) -> list[Any]:
 
 
 def _unused(record: str, given: Any, where: str) -> Iterator[Loss]:
-    for name, value in given.items() if type(given) is dict else ():
+    if type(given) is not dict or _USED[record].issuperset(given):
+        return
+    for name, value in given.items():
         if name in _USED[record] or (record in _DERIVED and _DERIVED[record].fullmatch(name)):
             continue
         # Some tools write an object of empty values for what is not set.

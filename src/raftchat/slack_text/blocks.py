@@ -44,6 +44,8 @@ _FOR_PROGRAMS = lazy_pattern(
     r"|confirm|filter|filetypes|workflow|trigger|thumbnail_url|disconnect_url|border|grid_lines|page_size|.*index"
     r"|data_source|dispatch_action_config|integration"
 )
+_USUAL_NAMES = {"type": False, "block_id": False, "elements": True}
+"""Whether these are for people. Nearly every block has them, and the pattern is slow."""
 _URL_MEMBER = lazy_pattern(r"(?:.*_)?(?:url|link|href)")
 _FIRST = ("title", "rich_text_title", "label", "name", "caption", "subtitle", "level", "status", "text", "body")
 """The order of members in JSON means nothing: many senders sort them."""
@@ -80,6 +82,8 @@ def has_unknown(blocks: Any) -> bool:
 
 
 def _is_for_people(name: str, value: Any) -> bool:
+    if name in _USUAL_NAMES and not isinstance(value, dict):
+        return _USUAL_NAMES[name]
     is_text_object = isinstance(value, dict) and value.get("type") in ("plain_text", "mrkdwn", "rich_text")
     return is_text_object or not _FOR_PROGRAMS.fullmatch(name)
 
@@ -154,6 +158,10 @@ def _row(elements: Any, reading: Reading, depth: int) -> str:
 def _members(part: Part, reading: Reading, depth: int, *shown: str, between: str = "\n") -> str:
     """All that people could read in an object, except the members that are `shown` otherwise."""
     members = [name for name in part if name not in shown and _is_for_people(name, part[name])]
+    if not members:
+        return ""
+    if members == ["elements"]:  # As in rich text. What follows is about other members.
+        return joined([_member("elements", part["elements"], reading, depth)])
     if "value" in members and isinstance(part["value"], str) and "text" in part and "type" not in part:
         members.remove("value")  # An option's name for the app.
     urls = [name for name in members if isinstance(part[name], str) and _URL_MEMBER.fullmatch(name)]
@@ -229,6 +237,9 @@ def _style(span: Part) -> Part:
 
 
 def _spans(spans: list[Part], reading: Reading, depth: int) -> str:
+    if not any("style" in span or "url" in span for span in spans):
+        return side_by_side([_span(span, reading, depth) for span in spans])
+
     def marks_of(span: Part) -> str:
         return "".join(mark for name, mark in _STYLES if _style(span).get(name))
 

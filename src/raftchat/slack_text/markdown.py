@@ -30,6 +30,7 @@ _LABEL_MAX = 300
 """The web client takes no longer label for a link."""
 _NO_HEADING = lazy_pattern(r"^(?=# )", re.MULTILINE)
 _MARK = lazy_pattern(rf"{URL}|(`|(?<!\s)\*|\*(?!\s)|~(?=~)|(?<!\w)_(?=\S))")
+_MAY_NEED_ESCAPE = lazy_pattern(r"[`*~_#\]]")
 _LABEL_END = lazy_pattern(r"\](?=\(<?(?:https?://|$))")
 """The `]` of a link, which gets a space after it. A backslash would not do: the web client keeps the one in `C:\\[`."""
 _AT = lazy_pattern(rf"{URL}|(?<![^\W_\u0e00-\U0010ffff])(@+)(?=\S)")
@@ -87,6 +88,8 @@ def literal(text: str) -> str:
 
 def marks_escaped(text: str) -> str:
     """Like `literal`, but mentions still count."""
+    if not _MAY_NEED_ESCAPE.search(text):
+        return text
     # A backslash before a backtick would undo its escape, and the code that began there could swallow a link.
     return no_headings(_MARK.sub(_escaped, _LABEL_END.sub("] ", text.replace("\\`", "\\ `"))))
 
@@ -110,7 +113,7 @@ def no_headings(text: str) -> str:
 
 
 def joined(texts: Iterable[str], between: str = "\n") -> str:
-    return between.join(text.strip("\n").rstrip() for text in texts if text.strip())
+    return between.join([text.strip("\n").rstrip() for text in texts if text.strip()])
 
 
 def side_by_side(texts: Iterable[str]) -> str:
@@ -120,7 +123,9 @@ def side_by_side(texts: Iterable[str]) -> str:
         is_link = one.endswith("]") and _LABEL_END.match(f"]{two}") is not None
         return is_link or (one.endswith(("\\", "`")) and two.startswith(("`", "\\`")))
 
-    return "".join(" " * clash(one, two) + two for one, two in pairwise(["", *filter(None, texts)]))
+    if len(texts := [*filter(None, texts)]) == 1:
+        return texts[0]
+    return "".join(" " * clash(one, two) + two for one, two in pairwise(["", *texts]))
 
 
 def marked(text: str, mark: str) -> str:

@@ -9,8 +9,9 @@ from __future__ import annotations
 import colorsys
 import re
 from collections.abc import Mapping
-from dataclasses import replace
 from typing import Any, NamedTuple
+
+from msgspec.structs import replace
 
 from raftchat.slack_text.blocks import has_unknown, text_of
 from raftchat.slack_text.markdown import bold, finished, joined, link, quoted
@@ -88,9 +89,11 @@ def _body(payload: Part, reading: Reading, top_level: Reading) -> str:
         text = text_of(value, top_level)
     if not needs_fallback:
         text = ""  # Beside blocks, Slack uses it only for notifications. Its mentions are noted.
-    # Apprise's JSON, and that of many other programs, has `title` and `message`.
-    title = bold(text_of(string_of(payload.get("title")), reading))
-    message = text_of(string_of(payload.get("message")), reading)
+    if payload.keys().isdisjoint(("title", "message")):
+        title = message = ""
+    else:  # Apprise's JSON, and that of many other programs, has `title` and `message`.
+        title = bold(text_of(string_of(payload.get("title")), reading))
+        message = text_of(string_of(payload.get("message")), reading)
     body = joined((title, "" if text.strip() in body else text, "" if message == text else message, body))
     return dotted(_APPRISE_TYPES.get(string_of(payload.get("type")), ""), body)
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any
+
+from msgspec import Struct, field
 
 from raftchat.chat.conversation.emoji_names import with_emoji
 from raftchat.chat.conversation.escaping import as_mention, as_room, as_text
@@ -65,8 +66,7 @@ class GuestName(str):
     """A name in `Reading.users` that mentions nobody. A guest may be called "all"."""
 
 
-@dataclass
-class Reading:
+class Reading(Struct):
     """What is known, and what was found, while one message is read."""
 
     users: Mapping[str, str]
