@@ -70,7 +70,7 @@ class ExportedFiles:
     def copy(self, digest: str, target: IO[bytes]) -> bool:
         """Write the file to `target` and verify its hash. Returns False if no copy is intact."""
         found = hashlib.sha256()
-        with suppress(FileNotFoundError), open(self._store.path(digest), "rb") as original:
+        with suppress(FileNotFoundError), open(self._store.path(digest), "rb", buffering=0) as original:
             while piece := original.read(STEP_BYTES):
                 found.update(piece)
                 target.write(piece)

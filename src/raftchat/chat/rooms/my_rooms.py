@@ -348,7 +348,7 @@ class MyRooms(TablePart, RecordRows):
             return
         members = {member["User"]: member for member in exported.line["Members"]}
         private = state.access.rooms.get(exported.key)
-        for account in private.members if private else state.accounts.by_id:
+        for account in private.members if private else self._maybe_in(state, exported.key):
             if not state.may_read(account, exported.key):
                 continue
             name, own = state.accounts.by_id[account].name, self.record(account, exported.key)
@@ -358,6 +358,12 @@ class MyRooms(TablePart, RecordRows):
                     Joined=own.joined, Starred=own.starred, Notify=own.notify, ByDefault=not (private or own.changed_at)
                 )
         exported.line["Members"] = [members[name] for name in sorted(members)]
+
+    def _maybe_in(self, state: ChatState, key: bytes) -> set[int]:
+        """Return the bots, and the accounts whose record of a public room may be other than "not joined"."""
+        appeared, first = self.appeared.get(key, 0), self.first_record
+        by_default = [account for account in state.accounts.by_id if account not in first or appeared < first[account]]
+        return state.accounts.by_id.keys() & {*by_default, *self.accounts_in(key), *state.bots.by_id}
 
     # Snapshots
 
