@@ -2,6 +2,7 @@
 
 from raftchat.backup.copies import Copy
 from raftchat.backup.failed_entries import replayed
+from raftchat.chat import state
 from raftchat.chat.attention.rule import is_read
 
 
@@ -37,3 +38,7 @@ def followers(folder, message):
     state = state_of(folder)
     places = state.threads.places(message["RoomName"].encode(), message["ID"])
     return sorted(state.accounts.by_id[id].name for id, place in places.items() if place.following)
+
+
+def replace_command(monkeypatch, kind, refusal):
+    monkeypatch.setitem(state.COMMANDS, kind, state.COMMANDS[kind]._replace(apply=lambda *_: refusal))

@@ -14,7 +14,7 @@ from raftchat.import_export.model import BadExport
 from raftchat.import_export.new_log import NewLog
 from tests.support.repository import ROOT
 from tests.support.storage.exports import Outcome, lines
-from tests.unit.import_export.outcomes import reported
+from tests.unit.import_export.outcomes import replace_command, reported
 
 ROOM = {"Room": "a", "Title": "The A", "Members": [{"User": "ada", "Starred": True}]}
 POST = {"RoomName": "a", "PostedAt": "2020-01-01", "User": "ada", "Message": "hello"}
@@ -24,10 +24,6 @@ def imported(folder, **account):
     return Outcome(
         folder, ("jsonl", lines(folder / "own.jsonl", {"Export": 1}, {"Account": "ada", **account}, ROOM, POST))
     )
-
-
-def replace_command(monkeypatch, kind, refusal):
-    monkeypatch.setitem(state.COMMANDS, kind, state.COMMANDS[kind]._replace(apply=lambda *_: refusal))
 
 
 def test_import_reports_more_refusals_than_the_state_remembers(tmp_path, monkeypatch):

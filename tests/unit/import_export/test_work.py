@@ -1,0 +1,85 @@
+"""Imports and exports work in batches. These tests count that work, and check the edges of the batches."""
+
+import json
+import sqlite3
+from collections import Counter
+from unittest import mock
+
+import pytest
+
+from raftchat.backup import spill
+from raftchat.chat import state
+from raftchat.chat.conversation.commands import KIND_REACTION
+from raftchat.datadir.file_store import FileStore
+from raftchat.import_export import exporting
+from raftchat.import_export.exporting import export
+from tests.support.storage.exports import Outcome, imported, lines
+from tests.unit.import_export.outcomes import replace_command, reported
+
+REACTIONS = [{"Emoji": "🎉", "Users": ["ada"]}]
+
+
+def team(folder, count, rooms="a", **more):
+    post = {"PostedAt": "2020-01-01", "User": "ada", **more}
+    posts = ({"RoomName": rooms[n % len(rooms)], "Message": str(n), **post} for n in range(count))
+    return "jsonl", lines(folder / "team.jsonl", {"Account": "ada"}, *posts)
+
+
+def test_import_applies_each_reaction_once_and_many_together(tmp_path, monkeypatch):
+    row = state.COMMANDS[KIND_REACTION]
+    monkeypatch.setitem(state.COMMANDS, KIND_REACTION, row._replace(apply=(apply := mock.Mock(wraps=row.apply))))
+    monkeypatch.setattr(spill, "advance", advance := mock.Mock(wraps=spill.advance))
+    imported(tmp_path / "data", team(tmp_path, 50, Reactions=REACTIONS))
+    assert apply.call_count == 50
+    assert advance.call_count < 15
+
+
+def test_report_names_a_reaction_that_the_state_refuses(tmp_path, monkeypatch):
+    replace_command(monkeypatch, KIND_REACTION, "planted")
+    out = Outcome(tmp_path, team(tmp_path, 1, Reactions=REACTIONS))
+    assert reported(out, "reaction: planted") == ["🎉 by ada to a, 2020-01-01T00:00:00.000Z, ada"]
+
+
+def test_import_does_not_compare_the_messages_of_one_export_that_have_the_same_time(tmp_path, monkeypatch):
+    steps, connect = Counter(), sqlite3.connect
+
+    def counting(path):
+        (database := connect(path)).set_progress_handler(lambda: steps.update(hundreds=1), 100)
+        return database
+
+    monkeypatch.setattr(sqlite3, "connect", counting)
+    imported(tmp_path / "data", team(tmp_path, 200))
+    assert 0 < 100 * steps["hundreds"] < 200 * 200
+
+
+def test_import_flushes_the_names_of_its_files_together_before_it_notes_them_as_stored(tmp_path, monkeypatch):
+    events, connect = [], sqlite3.connect
+
+    def tracing(path):
+        (database := connect(path)).set_trace_callback(lambda statement: events.append(statement[:17]))
+        return database
+
+    monkeypatch.setattr(sqlite3, "connect", tracing)
+    monkeypatch.setattr(FileStore, "sync", lambda self: events.append("sync"))
+    for name in "xy":
+        (tmp_path / name).write_text(name)
+    imported(tmp_path / "data", team(tmp_path, 1, Files=[{"Path": "x"}, {"Path": "y"}]))
+    wanted = ["INSERT INTO files", "INSERT INTO files", "sync", "COMMIT"]
+    assert [each for each in events if each in wanted][:4] == wanted
+
+
+def test_room_is_made_although_the_first_line_that_names_it_is_malformed(tmp_path):
+    post = {"RoomName": "a", "PostedAt": "2020-01-01", "User": "ada", "Message": "hello"}
+    source = lines(tmp_path / "team.jsonl", {"Account": "ada"}, post | {"FirstMessage": 1}, post)
+    assert Outcome(tmp_path, ("jsonl", source)).rooms["a"]["Kind"] == "public"
+
+
+@pytest.mark.parametrize(("entries", "renderings"), [(1, 9), (4, 7), (100, 3)])
+def test_export_renders_a_rooms_messages_together_and_keeps_their_order(tmp_path, monkeypatch, entries, renderings):
+    first_id = Outcome(tmp_path, team(tmp_path, 12, rooms="aabc")).messages[0]["ID"]
+    monkeypatch.setattr(exporting, "_BATCH_ENTRIES_MAX", entries)
+    monkeypatch.setattr(exporting, "render_messages", render := mock.Mock(wraps=exporting.render_messages))
+    export(str(tmp_path / "data"), str(path := tmp_path / "later.jsonl"), lambda done, total: None, after=first_id + 2)
+    head, *found = map(json.loads, path.read_text().splitlines())
+    assert [line["Message"] for line in found if "Message" in line] == [str(n) for n in range(3, 12)]
+    assert (head["Messages"], render.call_count) == (9, renderings)
