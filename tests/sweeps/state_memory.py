@@ -14,6 +14,7 @@ from raftchat.chat.files.text_rows import TextRows
 from raftchat.chat.journal import Journal
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import PARTS
+from raftchat.chat.team.invites import Invites
 from raftchat.table.keyspace import Keyspace
 
 NOT_COMPARED = {
@@ -51,5 +52,6 @@ def _plain(value):
         return value.__reduce__()[1]
     names = getattr(value, "__slots__", None) or vars(value)
     # A session and its account refer to each other, and `removals` only tells a process what to erase.
-    left_out = (Session, "account"), (TextRows, "removals")
+    # The last two sort the invites by what a search has found so far.
+    left_out = (Session, "account"), (TextRows, "removals"), (Invites, "_ends"), (Invites, "_ended")
     return {name: _plain(getattr(value, name)) for name in names if (type(value), name) not in left_out}

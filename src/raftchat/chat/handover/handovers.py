@@ -159,11 +159,11 @@ class Handovers(Part):
     @on(RoomRemoved)
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
         for people, news in self.news.items():
-            rooms, hooks, reminders = (
-                tuple(name for name in names if name.encode() != removed.key)
-                for names in (news.rooms, news.hooks, news.reminders)
-            )
-            self.news[people] = news._replace(rooms=rooms, hooks=hooks, reminders=reminders)
+            if any(lists := (news.rooms, news.hooks, news.reminders)):  # A leaver's notice has none.
+                rooms, hooks, reminders = (
+                    tuple(name for name in each if name.encode() != removed.key) for each in lists
+                )
+                self.news[people] = news._replace(rooms=rooms, hooks=hooks, reminders=reminders)
 
     def to_json(self) -> Any:
         return [(*people, tuple(news)) for people, news in self.news.items()]

@@ -40,6 +40,7 @@ from raftchat.chat.mail.quotas import DAY_MS, Quotas, address_quota
 from raftchat.chat.mail.settings import MailSettingsChanged
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
+from raftchat.common.multidict import MultiDict
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -144,6 +145,8 @@ class MailQueue(Part):
         self.sent_ms = 0
         """When the server last took a mail."""
         self.last_id = 0
+        self._by_account = MultiDict[int, int]()
+        """The IDs of `mails`, oldest first."""
         self._labels: list[str] = []
         """The keys of the latest notices."""
         self._quotas = Quotas()
@@ -260,7 +263,7 @@ class MailQueue(Part):
         if key not in self._labels and (to := state.mailboxes.reachable(state, account)):
             self._labels = [*self._labels, key][-_LABELS_KEPT:]
             purpose = Purpose.ALERT if given.is_alert else Purpose.NOTICE
-            waiting = [each for each in self.mails.values() if each.account == account and each.purpose is purpose]
+            waiting = [each for each in self._waiting_for(account) if each.purpose is purpose]
             if len(waiting) >= NOTICES_MAX:
                 self._remove(waiting[0])
             self._add(entry, Mail(purpose, key, to, account, account, text=given.text))
@@ -289,13 +292,18 @@ class MailQueue(Part):
 
     def _index(self, mail: Mail) -> None:
         self.mails[mail.id] = mail
+        self._by_account.add(mail.account, mail.id)
         if mail.purpose is Purpose.MISSED:
             self.missed[mail.account] = mail
 
     def _remove(self, mail: Mail) -> None:
         del self.mails[mail.id]
+        self._by_account.discard(mail.account, mail.id)
         if mail.purpose is Purpose.MISSED:
             del self.missed[mail.account]
+
+    def _waiting_for(self, account: int) -> list[Mail]:
+        return [self.mails[id] for id in self._by_account.get(account, ())]
 
     def _remove_if(self, is_gone: Callable[[Mail], bool]) -> None:
         for mail in list(filter(is_gone, self.mails.values())):
@@ -382,13 +390,15 @@ class MailQueue(Part):
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
-        self._remove_if(lambda mail: mail.account == deleted.account)
+        for mail in self._waiting_for(deleted.account):
+            self._remove(mail)
         self.failures = {id: each for id, each in self.failures.items() if each.account != deleted.account}
 
     @on(Restored)
     def _forget_originals(self, state: ChatState, restored: Restored) -> None:
         """The original cluster has sent them, and their links have ended."""
-        self.mails, self.missed, self.failures, self.trouble = {}, {}, {}, None
+        self._remove_if(lambda mail: True)
+        self.failures, self.trouble = {}, None
 
     @on(TimeSetBack)
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:

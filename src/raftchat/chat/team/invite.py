@@ -57,6 +57,15 @@ class Invite(NamedTuple):
     mailed_to: str = ""
     """The one address that has its link, until the invite is used. From feature level 6 on."""
 
+    @property
+    def is_used_up(self) -> bool:
+        return 0 < self.uses <= self.used
+
+    @property
+    def ends_ms(self) -> int:
+        """The log time from which it is used up or expired."""
+        return 0 if self.is_used_up else self.expires_ms
+
     def stored(self) -> tuple[object, ...]:
         """Return the invite's row for a snapshot. Unused newer fields are left out, as older nodes do."""
         return self if self.mailed_to else self[:-1] if self.by_member else self[:-2] if self.external else self[:-4]
@@ -96,6 +105,6 @@ class Invite(NamedTuple):
         """Why it creates no account at that log time. A former administrator's links must not let them back in."""
         if self.is_void(accounts):
             return "invite_invalid"
-        if 0 < self.uses <= self.used:
+        if self.is_used_up:
             return "invite_used_up"
         return "invite_expired" if self.expires_ms <= time_ms else None

@@ -64,6 +64,7 @@ from raftchat.chat.team.invite import (
     MEMBER_USES_MAX,
     Invite,
 )
+from raftchat.chat.team.invites import Invites
 from raftchat.chat.team.member_rights import SwitchesSet
 from raftchat.chat.team.openness import OpennessChosen
 
@@ -89,8 +90,7 @@ class Team(Part):
         """Only accounts get in, as with `--auth required` on every node."""
         self.setup_code = ""
         """Creates the first administrator, and is worthless afterwards. It is not hashed, as every node prints it."""
-        self.invites: dict[str, Invite] = {}
-        """By the digest of the code, oldest first."""
+        self.invites = Invites()
         self.came_by: dict[int, int] = {}
         """By enabled account: the ID of the invite by which it came."""
 
@@ -134,9 +134,9 @@ class Team(Part):
 
     def use_up(self, id: int | None) -> None:
         """Allow the invite no further use. If it has had none, allow one."""
-        for digest, each in self.invites.items():
-            if each.id == id:
-                self.invites[digest] = each._replace(uses=max(1, each.used))
+        if (digest := self.invites.digest_of(id)) is not None:
+            invite = self.invites[digest]
+            self.invites[digest] = invite._replace(uses=max(1, invite.used))
 
     def _act(self, state: ChatState, entry: Entry, given: TeamAct) -> str | None:
         if isinstance(given, ByAdmin) and not (state.accounts.may_administer(given.by) or _member_may(state, given)):
@@ -163,14 +163,14 @@ class Team(Part):
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
         """A later room of this name is not the one that an invite was made for."""
         name = removed.key.decode(errors="replace")
-        for invite in self.invites.values():
-            while name in invite.rooms and (invite.external or not removed.by_retention):
-                invite.rooms.remove(name)
+        for digest, invite in self.invites.to_room(name):
+            if invite.external or not removed.by_retention:
+                self.invites[digest] = invite._replace(rooms=[room for room in invite.rooms if room != name])
 
     @on(AdminLost)
     def _forget_former_admins(self, state: ChatState, lost: AdminLost) -> None:
         """Their invites must not come back with their role."""
-        self.invites = {digest: each for digest, each in self.invites.items() if not each.is_void(state.accounts)}
+        self.invites.remove_by_creator(lambda each: each.is_void(state.accounts))
 
     @on(SwitchesSet)
     def _follow_switch(self, state: ChatState, event: SwitchesSet) -> None:
@@ -194,13 +194,12 @@ class Team(Part):
 
     def _revoke_unallowed(self, state: ChatState) -> None:
         """Remove the invites of members who may no longer invite, so that they do not come back with the right."""
-        for digest, each in list(self.invites.items()):
-            if each.by_member and not state.member_rights.allows(state, each.by, "invites"):
-                del self.invites[digest]
+        allows = state.member_rights.allows
+        self.invites.remove_by_creator(lambda each: each.by_member and not allows(state, each.by, "invites"))
 
     @on(AccountReset)
     def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
-        self.invites = {digest: each for digest, each in self.invites.items() if each.by != reset.account}
+        self.invites.remove_by_creator(lambda each: each.by == reset.account)
 
     def has_expired_recipient(self, now_ms: int) -> bool:
         """Whether an invite that has expired still has the address that it was mailed to."""
@@ -258,7 +257,7 @@ class Team(Part):
         self.name, self.setup_code = convert(value["Name"], str), convert(value["Setup"], str)
         self.closed = convert(value.get("Closed", False), bool)
         self.came_by = dict(convert(value.get("CameBy", []), list[tuple[int, int]]))
-        self.invites = {convert(digest, str): convert(members, Invite) for digest, *members in value["Invites"]}
+        self.invites.update((convert(digest, str), convert(members, Invite)) for digest, *members in value["Invites"])
 
 
 def _member_may(state: ChatState, given: ByAdmin) -> bool:
@@ -270,8 +269,10 @@ def _member_may(state: ChatState, given: ByAdmin) -> bool:
         if given.external and not (owns_rooms and rules.OWNERS_OF_PUBLIC_ROOMS.holds(state)):
             return False
         return 0 < given.uses <= MEMBER_USES_MAX and given.lifetime_ms <= MEMBER_LIFETIME_MS
-    invites = state.team.invites.values()
-    return isinstance(given, RevokeInvite) and all(each.by == given.by for each in invites if each.id == given.invite)
+    if not isinstance(given, RevokeInvite):
+        return False
+    digest = state.team.invites.digest_of(given.invite)
+    return digest is None or state.team.invites[digest].by == given.by
 
 
 def _audit(
@@ -333,13 +334,11 @@ def _invite(state: ChatState, entry: Entry, given: CreateInvite) -> str | None:
         return "team_not_closed"
     most = state.team.limit(INVITES_MAX, old=old_limits.INVITES_MAX)
     if by_member := not state.accounts.may_administer(given.by):
-        own = (each for each in invites.values() if each.by == given.by)
-        if sum(not each.refusal(state.accounts, now_ms) for each in own) >= MEMBER_INVITES_MAX:
+        if sum(not each.refusal(state.accounts, now_ms) for each in invites.created_by(given.by)) >= MEMBER_INVITES_MAX:
             return "too_many_own_invites"
         most //= 2  # Members must leave space for the invites of administrators.
     if len(invites) >= min(most, INVITES_KEPT):
-        ended = next((digest for digest, each in invites.items() if each.refusal(state.accounts, now_ms)), None)
-        if ended is not None:
+        if (ended := invites.oldest_ended(state.accounts, now_ms)) is not None:
             del invites[ended]
         elif len(invites) >= most:
             return "too_many_invites"
@@ -374,11 +373,9 @@ def _role_values(invite: Invite) -> Values:
 
 
 def _revoke(state: ChatState, entry: Entry, given: RevokeInvite) -> str | None:
-    invites = state.team.invites
-    digest = next((digest for digest, each in invites.items() if each.id == given.invite), None)
-    if digest is None:
+    if (digest := state.team.invites.digest_of(given.invite)) is None:
         return "invite_not_found"
-    del invites[digest]
+    del state.team.invites[digest]
     by_member = not state.accounts.may_administer(given.by)
     _audit(state, entry, given.by, given.address, "revoke invite", given.invite, {}, by_member=by_member)
     return None
@@ -393,8 +390,7 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
     account = accounts.by_id[entry.index]
     state.team.spend(state, given.digest, account.id)
     if invite.mailed_to:
-        own, invites = invite.mailed_to.casefold(), state.team.invites.items()
-        state.team.invites = {digest: each for digest, each in invites if each.mailed_to.casefold() != own}
+        state.team.invites.remove_mailed_to(invite.mailed_to)
         state.profiles.set_email(state, entry, account.id, invite.mailed_to)
         state.tell(EmailProved(account.id, invite.mailed_to, entry))
     if invite.external:

@@ -15,6 +15,8 @@ from typing import Protocol
 
 import orjson
 
+from raftchat.common.multidict import MultiDict
+
 _TEXT_FINAL = 0x81  # RFC 6455 section 5.2: FIN, opcode 1
 _LENGTH_U16 = Struct(">BBH")
 _LENGTH_U64 = Struct(">BBQ")
@@ -45,17 +47,8 @@ class Sink(Protocol):
         """Close the socket, because an internal error has left it out of date. Its client then connects again."""
 
 
-class SinksBy[K](dict[K, dict[Sink, None]]):
-    """An index of sockets. It keeps no key without one."""
-
-    def add(self, key: K, sink: Sink) -> None:
-        self.setdefault(key, {})[sink] = None
-
-    def discard(self, key: K, sink: Sink) -> None:
-        if sink in (sinks := self.get(key, {})):
-            del sinks[sink]
-            if not sinks:
-                del self[key]
+class SinksBy[K](MultiDict[K, Sink]):
+    """An index of sockets."""
 
 
 Readers = Callable[[bytes, bytes, int], Iterable[Sink]]

@@ -1,0 +1,16 @@
+"""An index from a key to several values."""
+
+from __future__ import annotations
+
+
+class MultiDict[K, V](dict[K, dict[V, None]]):
+    """Each key's values are distinct, in the order of their addition. It keeps no key without a value."""
+
+    def add(self, key: K, value: V) -> None:
+        self.setdefault(key, {})[value] = None
+
+    def discard(self, key: K, value: V) -> None:
+        if value in (values := self.get(key, {})):
+            del values[value]
+            if not values:
+                del self[key]
