@@ -192,7 +192,7 @@ def test_people_are_still_listed_when_one_profile_cannot_be_rendered(team, monke
 
 
 def test_people_are_still_listed_when_the_check_for_lookalike_names_fails(team, monkeypatch):
-    plant(monkeypatch, directory, "mistakable", lambda shown, _: shown["yan"])
+    plant(monkeypatch, directory.Namesakes, "update", lambda _, people, others: ("yan", "Yan Li") in people.values())
     with team.listening(team.bob) as other:
         assert team.ask("PUT", "/me/profile", team.yan, {"DisplayName": "Yan Li"}).is_success
         team.worker.call(team.worker.server.tick)
@@ -205,7 +205,7 @@ def test_people_are_still_listed_when_the_check_for_lookalike_names_fails(team, 
 def set_avatars(team, pictures):
     def change():
         team.state.files.pictures.update(pictures)
-        team.state.files.pictures_revision += 1
+        PictureFeed.of(team.worker.server._services)._outdate()
         team.worker.server.tick()
 
     team.worker.call(change)

@@ -109,7 +109,7 @@ def test_who_is_deleted_is_in_no_room_and_one_without_members_goes() -> None:
     story.state.journal.turn_on()
     story.done(account_commands.delete(story.zoe, HERE))
     assert story.state.journal.take() == [
-        AccountChanged(),
+        AccountChanged(story.zoe),
         (b"r", (story.zoe,), False),
         (b"s", (story.zoe,), False),
         Audited(ANY, True),

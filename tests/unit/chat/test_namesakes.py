@@ -2,11 +2,30 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from random import Random
+
 import pytest
 
-from raftchat.chat.accounts.namesakes import mistakable
+from raftchat.chat.accounts.namesakes import Namesakes
 
 TEAM = {"ann": "Ann Lee", "ben": "Ben Okafor", "carla": "", "max": "Max Cope", "ivan": "Иван Петров", "ali": "علي"}
+
+
+def mistakable(people: dict[str, str], others: Iterable[str] = ()) -> set[str]:
+    """Return the marked accounts. `people`: the display names, by account name."""
+    users = list(people)
+    return {users[id] for id in Namesakes().update(dict(enumerate(people.items())), others)}
+
+
+def test_marks_after_many_changes_equal_those_of_a_new_comparison() -> None:
+    random, followed, people = Random(1), Namesakes(), dict[int, tuple[str, str] | None]()
+    for _ in range(300):
+        names = random.choice(("ann", "ben", "carla")), random.choice(("", "", "Ann", "Ann (CEO)", "Ben", "Grafana"))
+        people |= (change := {random.randrange(4): random.choice((names, names, names, None))})
+        before, others = set(followed.marked), random.choice(([], ["Grafana"]))
+        assert followed.update(change, others) == before ^ followed.marked
+        assert followed.marked == Namesakes().update(people, others)
 
 
 @pytest.mark.parametrize(

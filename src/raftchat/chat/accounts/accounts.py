@@ -179,7 +179,9 @@ class RoleSet(NamedTuple):
 
 
 class AccountChanged(NamedTuple):
-    """An event: an account was registered, disabled, enabled or deleted, or got another role."""
+    """An event: an account was registered, disabled, enabled or deleted, or got another role or name."""
+
+    account: int
 
 
 class AdminGained(NamedTuple):
@@ -517,7 +519,7 @@ class Accounts(Part):
         if refusal is None and record is not None:
             self._audit.append(record)
         if refusal is None and isinstance(given, Register | Disable | Enable | Delete | SetRole):
-            self._journal.note(AccountChanged())
+            self._journal.note(AccountChanged(given.account if isinstance(given, OfAccount) else entry.index))
         return refusal
 
     def lock(self, state: ChatState, entry: Entry, given: Disable | Delete) -> str | None:

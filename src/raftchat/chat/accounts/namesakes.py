@@ -56,24 +56,63 @@ _ROLES = "admin admins administrator moderator system bot hook webhook guest dea
 _WHOLE_NAMES = ("you", "me", "all", "here", "channel", "everyone", "raft-chat", "deleted account", "your notes")
 
 
-def mistakable(people: Mapping[str, str], others: Iterable[str] = ()) -> set[str]:
-    """The accounts that need their name beside the shown one. Takes linear time.
+class Namesakes:
+    """Follows people's names. A change looks only at those whose names resemble the old or the new one."""
 
-    `people`: the display name, perhaps empty, by account name. `others`: the names of the team and of programs.
-    """
-    shown = {user: _keys(display_name or user) for user, display_name in people.items()}
-    # Two accounts without display names differ enough: `names.guards` saw to that.
-    displayed = Counter(key for user, keys in shown.items() if people[user] for key in keys)
-    known_as = Counter(key for user, keys in shown.items() for key in keys | _keys(user))
-    reserved = {key for name in (*_WHOLE_NAMES, *others) for key in _keys(name)}
+    def __init__(self) -> None:
+        self.marked: set[int] = set()
+        """The accounts that need their name beside the shown one."""
+        self._names: dict[int, tuple[str, str]] = {}
+        self._known_as: dict[str, list[int]] = {}
+        """By key: the accounts that have it in either of their names."""
+        self._displayed = Counter[str]()
+        """By key: how many display names have it."""
+        self._reserved: set[str] = set()
 
-    def is_mistakable(user: str, display_name: str) -> bool:
-        keys = shown[user]
+    def update(self, people: Mapping[int, tuple[str, str] | None], others: Iterable[str] = ()) -> set[int]:
+        """Take the changes of some accounts, and return all that have got or lost their mark.
+
+        `people`: by ID, the account's name and its display name, which may be empty. None removes the account.
+        `others`: all names of the team and of programs.
+        """
+        reserved = {key for name in (*_WHOLE_NAMES, *others) for key in _keys(name)}
+        keys, self._reserved = reserved ^ self._reserved, reserved
+        changed = {id for id, both in people.items() if both != self._names.get(id)}
+        for id in changed:
+            if id in self._names:
+                keys |= self._remove(id)
+            if (both := people[id]) is not None:
+                keys |= self._add(id, *both)
+        affected = changed.union(*(self._known_as.get(key, ()) for key in keys))
+        flipped = {id for id in affected if self._is_mistakable(id) != (id in self.marked)}
+        self.marked ^= flipped
+        return flipped
+
+    def _add(self, id: int, user: str, display_name: str) -> frozenset[str]:
+        self._names[id] = user, display_name
+        self._displayed.update(_keys(display_name))
+        for key in (keys := _keys(user) | _keys(display_name)):
+            self._known_as.setdefault(key, []).append(id)
+        return keys
+
+    def _remove(self, id: int) -> frozenset[str]:
+        user, display_name = self._names.pop(id)
+        self._displayed.subtract(_keys(display_name))
+        for key in (keys := _keys(user) | _keys(display_name)):
+            self._known_as[key].remove(id)
+            if not self._known_as[key]:
+                del self._known_as[key], self._displayed[key]
+        return keys
+
+    def _is_mistakable(self, id: int) -> bool:
+        if id not in self._names:
+            return False
+        user, display_name = self._names[id]
         if not display_name:
-            return any(key in displayed for key in keys)
-        return _is_doubtful(display_name) or not keys.isdisjoint(reserved) or any(known_as[key] > 1 for key in keys)
-
-    return {user for user, display_name in people.items() if is_mistakable(user, display_name)}
+            # Two accounts without display names differ enough: `names.guards` saw to that.
+            return any(self._displayed[key] for key in _keys(user))
+        keys = _keys(display_name)
+        return _is_doubtful(display_name) or any(key in self._reserved or len(self._known_as[key]) > 1 for key in keys)
 
 
 @lru_cache(maxsize=_CACHED)

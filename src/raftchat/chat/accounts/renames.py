@@ -138,7 +138,7 @@ class Renames(Part):
             state.tell(Alerting(account.id, Alert.RENAMED, entry, ""))
         state.tell(renamed := AccountRenamed(account.id))
         self._journal.note(renamed)
-        self._journal.note(AccountChanged())
+        self._journal.note(AccountChanged(account.id))
 
     def count(self, amendment: MessageChange) -> None:
         for pending in self.pending.values():

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from math import inf
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 import orjson
@@ -53,6 +53,12 @@ if TYPE_CHECKING:
 _CHANGED_MAX = 20_000
 _CLUSTER = b""
 """In place of a room's key."""
+
+
+class PictureChanged(NamedTuple):
+    """An event: an avatar or the logo was set or removed, or the avatar's account was renamed."""
+
+    owner: int
 
 
 def _looks_like_upload(key_size: int, body: bytes) -> bool:
@@ -195,7 +201,12 @@ class Files(TablePart):
     @on(AccountRenamed)
     def _outdate_avatars(self, state: ChatState, renamed: AccountRenamed) -> None:
         """Make clients reload the avatars if the renamed account has one, because they look avatars up by name."""
-        self.pictures_revision += renamed.account in self.pictures
+        if renamed.account in self.pictures:
+            self._note_picture(renamed.account)
+
+    def _note_picture(self, owner: int) -> None:
+        self.pictures_revision += 1
+        self._journal.note(PictureChanged(owner))
 
     @on(PolicyChanged)
     def _follow_policy(self, state: ChatState, changed: PolicyChanged) -> None:
@@ -306,7 +317,8 @@ class Files(TablePart):
                     file[path] = exported.copy_file(file[digest], what)
 
     def _set_picture(self, owner: int, picture: tuple[str, int] | None) -> None:
-        self.pictures_revision += picture != self.pictures.get(owner)
+        if picture != self.pictures.get(owner):
+            self._note_picture(owner)
         if (old := self.pictures.pop(owner, None)) is not None:
             self.release_picture(old[0])
         if picture is not None:

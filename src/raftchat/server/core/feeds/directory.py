@@ -63,35 +63,44 @@ class PeopleFeed(DirectoryFeed):
         subscription.send(self._frame(all=Raw(directory.encoded) if is_small else UNSET))
 
     def tell_external(self, subscription: Subscription, people: frozenset[int], told: Any) -> Any:
-        source = people, self._directory.version
-        if not subscription.may_list_people or (told and told[0] == source):
+        if not subscription.may_list_people:
             return told
-        rows = self._directory.part(people)
-        changes = PeopleChanges(version_of(rows), self._services.replica.applied_index)
+        index = self._services.replica.applied_index
         if told is None:
-            changes.all = list(rows.values()) if len(rows) <= _CHANGED_MAX else UNSET
-        elif len(changed := [row for user, row in rows.items() if told[1].get(user) != row]) <= _CHANGED_MAX:
-            changes.changed, changes.removed = changed, sorted(told[1].keys() - rows.keys())
-        if told is None or rows != told[1]:
-            subscription.send(PeopleFrame(changes))
-        return source, rows
+            view = self._directory.part(people)
+            everybody = [each.row for each in view.values()] if len(view) <= _CHANGED_MAX else UNSET
+            subscription.send(PeopleFrame(PeopleChanges(version_of(view), index, all=everybody)))
+            return people, view
+        seen, view = told
+        ids = (people & self._directory.changed_ids) | (set() if people is seen else people ^ seen)
+        before, now = {id: view[id] for id in ids if id in view}, self._directory.part(ids & people)
+        if before == now:
+            return people, view
+        view |= now
+        if before.keys() != now.keys():
+            view = {id: view[id] for id in sorted(view.keys() - (before.keys() - now.keys()))}
+        changes = PeopleChanges(version_of(view), index)
+        if len(changed := [each.row for id, each in now.items() if before.get(id) != each]) <= _CHANGED_MAX:
+            changes.changed = changed
+            changes.removed = sorted({each.user for each in before.values()} - {each.user for each in now.values()})
+        subscription.send(PeopleFrame(changes))
+        return people, view
 
     def tick(self) -> None:
         directory = self._directory
-        if self._views:
+        if self._views or self._subscriptions:
             directory.refresh()
-            super().tick()
-        if not self._subscriptions:
-            directory.changed.clear()
+        super().tick()
+        users, ids = directory.changed, directory.changed_ids
+        directory.changed, directory.changed_ids = set(), set()
+        if not (users and self._subscriptions):
             return
-        directory.refresh()
-        users, directory.changed = sorted(directory.changed), set()
         if len(users) > _CHANGED_MAX:
             self._broadcast(self._frame())
-        elif users:
-            rows = directory.by_name
-            changed = [rows[user] for user in users if user in rows]
-            self._broadcast(self._frame(changed=changed, removed=[user for user in users if user not in rows]))
+        else:
+            rows = {each.user: each.row for each in filter(None, map(directory.by_id.get, ids))}
+            changed = [rows[user] for user in sorted(users) if user in rows]
+            self._broadcast(self._frame(changed=changed, removed=sorted(users - rows.keys())))
 
     def _frame(self, **changes: Any) -> Frame:
         return PeopleFrame(PeopleChanges(self._directory.version, self._services.replica.applied_index, **changes))

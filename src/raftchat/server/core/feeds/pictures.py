@@ -6,17 +6,19 @@ A large team's list does not fit into the queue of a socket. A compact socket ge
 from __future__ import annotations
 
 from collections.abc import Iterable
-from itertools import islice
+from functools import cached_property
 from typing import Annotated, Any
 
 import orjson
 from msgspec import Raw
 
 from raftchat.chat.files.commands import LOGO
+from raftchat.chat.files.state import PictureChanged
 from raftchat.server.core.feeds.feed import DirectoryFeed, Subscription
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http import api
 from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.applying.applied import Slice, Stage
 from raftchat.server.core.services.services import Services
 
 FRAME_AVATARS_MAX = 3_000
@@ -55,44 +57,49 @@ class PictureFeed(DirectoryFeed):
         self._replica = services.replica
         self._owed: dict[Subscription, tuple[list[str], int]] = {}
         """Names, and the position from which a socket has not got their avatars yet."""
-        self._revision = -1
+        self._listed: dict[int, tuple[str, str]] = {}
+        """By owner: the account's name, and its avatar's hash."""
         self._avatars: dict[str, str] = {}
-        self._names: list[str] = []
-        self._body = self._frame = b""
-        self._sent_revision = -1
-        self._sent: dict[str, str] = {}
+        """The same, by name."""
+        self._stale: set[int] | None = None
+        """The owners that `_refresh` must read again. None: all."""
+        self._changed: set[int] = set()
+        """The owners that it has read since the last tick."""
+        self._sent: dict[str, str | None] = {}
+        """For each name that it has read since the last frame: the avatar that sockets know."""
+        self._is_sent = True
+        services.replica.subscribe(self._note_changes, Stage.FIRST, recover=self._outdate)
+
+    def _outdate(self) -> None:
+        self._stale = None
+
+    def _note_changes(self, applied: Slice) -> None:
+        if not self._replica.replayed:
+            self._outdate()  # These slices come without events.
+        elif self._stale is not None:
+            self._stale.update(each.owner for each in applied.events(PictureChanged))
 
     def body(self, people: frozenset[int] | None) -> bytes:
         """The answer of `GET /team/pictures`. `people`: as from `Visibility.people`."""
         self._refresh()
         if people is None:
             return self._body
-        owners = sorted(people & self._replica.state.files.pictures.keys())
-        return self._encoded(self._avatars_of(owners[:FRAME_AVATARS_MAX]))
-
-    def _avatars_of(self, owners: Iterable[int]) -> dict[str, str]:
-        """Return the avatars' hashes by account name. One that raises is left out, so that the others are listed."""
-        accounts, pictures = self._replica.state.accounts.by_id, self._replica.state.files.pictures
-        avatars, guard = {}, self._services.faults.contained("listing an avatar")
-        for owner in owners:
-            with guard:
-                avatars[accounts[owner].name] = pictures[owner][0]
-        return avatars
+        owners = sorted(self._listed.keys() & people)[:FRAME_AVATARS_MAX]
+        return self._encoded(dict(map(self._listed.__getitem__, owners)))
 
     def tell_external(self, subscription: Subscription, people: frozenset[int], told: Any) -> Any:
-        source = people, self._replica.state.files.pictures_revision
-        if told and told[0] == source:
-            return told
+        if told and told[0] == people and people.isdisjoint(self._changed) and LOGO not in self._changed:
+            return people, told[1]
         if (body := self.body(people)) != (told and told[1]):
             subscription.send(PicturesFrame(Raw(body)))
-        return source, body
+        return people, body
 
     def share(self, subscription: Subscription) -> None:
         if subscription in self._subscriptions:
             return
         self._send_changes()  # So that all sockets' next changes have the same base.
         self._subscriptions[subscription] = None
-        if subscription.is_compact and len(self._names) > FRAME_AVATARS_MAX:
+        if subscription.is_compact and len(self._avatars) > FRAME_AVATARS_MAX:
             self._owed[subscription] = self._names, FRAME_AVATARS_MAX
         subscription.socket.write(self._frame)
 
@@ -102,7 +109,10 @@ class PictureFeed(DirectoryFeed):
 
     def tick(self) -> None:
         """All changes of a second share one frame."""
+        if self._views:
+            self._refresh()
         super().tick()
+        self._changed.clear()
         if not self._subscriptions:
             return
         self._send_changes()
@@ -117,12 +127,11 @@ class PictureFeed(DirectoryFeed):
 
     def _send_changes(self) -> None:
         self._refresh()
-        if self._sent_revision == self._revision:
+        if self._is_sent:
             return
-        before, now = self._sent, self._avatars
-        self._sent_revision, self._sent = self._revision, now
+        sent, self._sent, self._is_sent = self._sent, {}, True
         if self._subscriptions:
-            changes = self._changes(name for name in before.keys() | now.keys() if before.get(name) != now.get(name))
+            changes = self._changes(name for name, digest in sent.items() if digest != self._avatars.get(name))
             for each in list(self._subscriptions):
                 each.socket.write(changes if each.is_compact else self._frame)
 
@@ -131,18 +140,38 @@ class PictureFeed(DirectoryFeed):
         return PicturesChangedFrame(PictureChanges(self._replica.state.files.logo, avatars)).encoded()
 
     def _refresh(self) -> None:
-        files, accounts = self._replica.state.files, self._replica.state.accounts.by_id
-        if self._revision == files.pictures_revision:
+        accounts, pictures = self._replica.state.accounts.by_id, self._replica.state.files.pictures
+        if not (owners := {LOGO, *self._listed, *pictures} if self._stale is None else self._stale):
             return
-        # People who have left come last.
-        owners = sorted(files.pictures.keys() - {LOGO}, key=lambda owner: (accounts[owner].disabled, owner))
-        self._avatars = self._avatars_of(owners)
-        self._names = list(self._avatars)
-        self._body = self._encoded(self._avatars)
-        self._frame = PicturesFrame(
-            Raw(self._encoded(dict(islice(self._avatars.items(), FRAME_AVATARS_MAX))))
-        ).encoded()
-        self._revision = files.pictures_revision  # Only now, so that the next call tries again after an error.
+        for name, _ in [self._listed.pop(owner) for owner in owners if owner in self._listed]:
+            self._sent.setdefault(name, self._avatars.pop(name))
+        guard = self._services.faults.contained("listing an avatar")  # The others are listed all the same.
+        for owner in (pictures.keys() & owners) - {LOGO}:
+            with guard:
+                name, digest = self._listed[owner] = accounts[owner].name, pictures[owner][0]
+                self._avatars[name] = digest
+                self._sent.setdefault(name, None)
+        self._changed |= owners
+        self._stale, self._is_sent = set(), False
+        for cached in ("_names", "_body", "_frame"):
+            vars(self).pop(cached, None)
+
+    @cached_property
+    def _names(self) -> list[str]:
+        """In the order in which a long list is sent: people who have left come last."""
+        accounts = self._replica.state.accounts.by_id
+        return [self._listed[id][0] for id in sorted(self._listed, key=lambda id: (accounts[id].disabled, id))]
+
+    @cached_property
+    def _body(self) -> bytes:
+        return self._encoded(self._avatars)
+
+    @cached_property
+    def _frame(self) -> bytes:
+        if len(self._avatars) <= FRAME_AVATARS_MAX:
+            return PicturesFrame(Raw(self._body)).encoded()
+        first = {name: self._avatars[name] for name in self._names[:FRAME_AVATARS_MAX]}
+        return PicturesFrame(Raw(self._encoded(first))).encoded()
 
     def _encoded(self, avatars: dict[str, str]) -> bytes:
         shown = {"Logo": self._replica.state.files.logo, "Avatars": avatars, "MaxUpload": self._config.upload_max_bytes}

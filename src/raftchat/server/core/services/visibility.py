@@ -6,6 +6,7 @@ Callers ask when they send data, not when the request arrives, because rights ma
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Sequence
+from itertools import chain, product
 from typing import Protocol
 
 from raftchat.chat.accounts.accounts import Account, AccountChanged, Session
@@ -169,11 +170,11 @@ class Visibility:
     def _outdate(self, applied: Slice) -> None:
         if not (self._replica.state.externals or self._people or self._with_externals):
             return
-        if has_other_people := any((applied.events(AccountChanged), applied.events(ExternalChanged))):
+        if externals := applied.events(ExternalChanged):
             self._in_public.clear()
         for change in (changes := applied.events(AccessChanged)):
             self._in_public.pop(change.key, None)
-        if self._follow_joins(applied) or changes or has_other_people:
+        if self._follow_joins(applied) or changes or externals or applied.events(AccountChanged):
             self._people.clear()
             self._with_externals = None
 
@@ -185,8 +186,10 @@ class Visibility:
 
     def _follow_joins(self, applied: Slice) -> bool:
         """Returns whether somebody joined or left a cached room. Most changes of a record are read marks."""
-        has_changed = False
-        for key, account in applied.events(RecordChanged) if self._in_public else ():
+        if not self._in_public:
+            return False
+        has_changed, accounts = False, {each.account for each in applied.events(AccountChanged)}
+        for key, account in chain(applied.events(RecordChanged), product(self._in_public, accounts)):
             ids = self._in_public.get(key)
             if account and ids is not None and (account in ids) != takes_part(self._replica.state, account, key):
                 ids ^= {account}

@@ -7,14 +7,15 @@ downloads.
 from __future__ import annotations
 
 import zlib
+from collections.abc import Iterable, Set
 from itertools import islice
-from typing import Any
+from typing import Any, NamedTuple
 
 import orjson
 import xxhash
 
 from raftchat.chat.accounts.accounts import Account, AccountChanged
-from raftchat.chat.accounts.namesakes import mistakable
+from raftchat.chat.accounts.namesakes import Namesakes
 from raftchat.chat.accounts.profiles import ProfileChanged
 from raftchat.chat.state import ChatState
 from raftchat.languages.catalog import Catalog
@@ -46,55 +47,88 @@ def _row_with(account: Account, of_profile: Row, *, ambiguous: bool = False) -> 
     return {"ID": account.id, "User": account.name, "Role": account.role} | {k: v for k, v in optional.items() if v}
 
 
-def version_of(rows: dict[str, Row]) -> str:
-    return xxhash.xxh3_64_hexdigest(orjson.dumps(list(rows.values())))
+class Listed(NamedTuple):
+    """A person's row with its JSON, so that a list is hashed without encoding everybody again."""
+
+    row: Row
+    encoded: bytes
+
+    @classmethod
+    def of(cls, row: Row) -> Listed:
+        return cls(row, bytes(memoryview(orjson.dumps(row))))  # A copy, without the spare room that orjson allocates.
+
+    @property
+    def user(self) -> str:
+        return str(self.row["User"])
+
+
+def _encoded(people: dict[int, Listed]) -> bytes:
+    return b"[%b]" % b",".join([each.encoded for each in people.values()])
+
+
+def version_of(people: dict[int, Listed]) -> str:
+    return xxhash.xxh3_64_hexdigest(_encoded(people))
 
 
 class Directory(Feature):
-    """Its attributes are as of the last `refresh`."""
+    """Its attributes are as of the last `refresh`, which renders only the rows that may have changed."""
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)
-        self.by_name: dict[str, Row] = {}
+        self.by_id: dict[int, Listed] = {}
+        """Oldest account first."""
         self.encoded = b"[]"
         """All rows, in JSON."""
-        self.version = ""
+        self.version = version_of({})
         self.changed: set[str] = set()
         """The names whose rows have changed. The feed takes them out."""
+        self.changed_ids: set[int] = set()
+        """Their accounts, and changed ones that are not listed. The feed takes them out too."""
         self._replica = services.replica
         self._body: dict[bool, bytes] = {}
         """By whether it is compressed."""
-        self._is_stale = True
-        self._others: set[str] = set()
+        self._stale: set[int] = set()
+        self._others: set[str] | None = None
+        """The last `_other_names`. None: the next `refresh` must not be skipped."""
+        self._namesakes: Namesakes | None = None
+        """Of all listed accounts. None: their names have not been compared."""
         services.replica.subscribe(self._note_changes, Stage.FIRST, recover=self._outdate)
 
     def _outdate(self) -> None:
-        self._is_stale = True
+        self._stale.update(self.by_id)
+        self._others = None
 
     def _note_changes(self, applied: Slice) -> None:
-        changed, accounts = applied.events(ProfileChanged), self._replica.state.accounts.by_id
-        self._is_stale |= bool(changed or applied.events(AccountChanged))
+        if not self._replica.replayed:
+            self._outdate()  # These slices come without events.
+        profiles, accounts = {each.account for each in applied.events(ProfileChanged)}, self._replica.state.accounts
+        ids = profiles.union(each.account for each in applied.events(AccountChanged))
+        self._stale |= ids
+        self.changed_ids |= ids
         # Also if it is changed back before the next frame: a client may have fetched the list in between.
-        self.changed.update(accounts[each.account].name for each in changed if each.account in accounts)
+        self.changed.update(accounts.by_id[id].name for id in profiles if id in accounts.by_id)
 
     def rows(self, accounts: list[Account]) -> list[Row]:
         """Do not change them."""
         self.refresh()
-        state = self._replica.state
-        return [self.by_name.get(each.name) or self._row(each, ambiguous=bool(state.profiles)) for each in accounts]
+        return [self._find(each).row for each in accounts]
 
-    def _row(self, account: Account, *, ambiguous: bool) -> Row:
+    def part(self, people: Iterable[int]) -> dict[int, Listed]:
+        """`by_id` for somebody who sees only these accounts."""
+        self.refresh()
+        accounts = self._replica.state.accounts.by_id
+        return {id: self._find(accounts[id]) for id in sorted(people) if id in accounts}
+
+    def _find(self, account: Account) -> Listed:
+        return self.by_id.get(account.id) or self._render(account, ambiguous=bool(self._replica.state.profiles))
+
+    def _render(self, account: Account, *, ambiguous: bool) -> Listed:
         """`row_of`, but without a profile that cannot be rendered: one person must not cost everybody the list."""
         try:
-            return row_of(self._replica.state, account, ambiguous=ambiguous)
+            return Listed.of(row_of(self._replica.state, account, ambiguous=ambiguous))
         except Exception as error:
             self._services.faults.note("listing a person", error, user=account.name)
-            return _row_with(account, {})
-
-    def part(self, people: frozenset[int]) -> dict[str, Row]:
-        """`by_name` for somebody who sees only these accounts."""
-        by_id = self._replica.state.accounts.by_id
-        return {row["User"]: row for row in self.rows([by_id[id] for id in sorted(people) if id in by_id])}
+            return Listed.of(_row_with(account, {}))
 
     def body(self, *, gzip: bool) -> bytes:
         """The answer of `GET /team/people`."""
@@ -112,27 +146,53 @@ class Directory(Feature):
 
     def refresh(self) -> None:
         others = self._other_names()
-        if not self._is_stale and others == self._others:
+        if not self._stale and others == self._others:
             return
-        state = self._replica.state
-        listed = list(islice(state.accounts.by_id.values(), LISTED_MAX))
-        shown = {account.name: state.profiles.of(account.id).display_name for account in listed}
-        # An account that is not listed could have any name. So all are marked unless all can be compared.
-        is_whole = len(listed) == len(state.accounts)
-        marked = {user for user in shown if shown[user]}
-        if is_whole and state.profiles:
-            with self._services.faults.contained("comparing people's names"):
-                marked = mistakable(shown, others)
-        # Otherwise an external person could try names, and learn from the mark who else has them.
-        marked |= {each.name for each in listed if each.is_external and shown[each.name]}
-        rows = {each.name: self._row(each, ambiguous=each.name in marked) for each in listed}
-        before = self.by_name
-        self.changed.update(user for user in rows.keys() | before.keys() if rows.get(user) != before.get(user))
-        self.by_name, self.encoded = rows, orjson.dumps(list(rows.values()))
-        self._is_stale, self._others = False, others  # Only now, so that an error leaves it stale.
+        accounts, listed = self._replica.state.accounts.by_id, self.by_id
+        ids = {id for id in self._stale if id in listed}
+        # Those who stay are the oldest accounts, and the next ones fill the list up.
+        ids.update(islice(accounts, len(listed) - sum(id not in accounts for id in ids), LISTED_MAX))
+        self._stale = ids | self._compare_names(ids, others)
+        for id in sorted(self._stale):
+            self._put(id, self._render(accounts[id], ambiguous=self._is_marked(id)) if id in accounts else None)
+        self.encoded = _encoded(listed)
+        self._stale, self._others = set(), others  # Only now, so that an error leaves it stale.
         if (version := xxhash.xxh3_64_hexdigest(self.encoded)) != self.version:
             self.version = version
             self._body.clear()
+
+    def _compare_names(self, ids: set[int], others: set[str]) -> Set[int]:
+        """Follow the names of these accounts. Return the accounts whose mark may have changed."""
+        state, before, self._namesakes = self._replica.state, self._namesakes, None
+        accounts, flipped = state.accounts.by_id, set[int]()
+        # An account that is not listed could have any name. So all are marked unless all can be compared.
+        if len(accounts) <= LISTED_MAX and (before or state.profiles):
+            with self._services.faults.contained("comparing people's names"):
+                people = {
+                    id: (accounts[id].name, state.profiles.of(id).display_name) if id in accounts else None
+                    for id in (ids if before else accounts)
+                }
+                flipped = (namesakes := before or Namesakes()).update(people, others)
+                self._namesakes = namesakes
+        return flipped if self._namesakes is before else self.by_id.keys()
+
+    def _is_marked(self, id: int) -> bool:
+        state = self._replica.state
+        if self._namesakes is not None and id in self._namesakes.marked:
+            return True
+        # An external person is always marked, or they could try names, and learn from the mark who else has them.
+        is_unchecked = self._namesakes is None or state.accounts.by_id[id].is_external
+        return is_unchecked and bool(state.profiles.of(id).display_name)
+
+    def _put(self, id: int, now: Listed | None) -> None:
+        if (before := self.by_id.get(id)) == now:
+            return
+        self.changed.update(each.user for each in (before, now) if each)
+        self.changed_ids.add(id)
+        if now is None:
+            del self.by_id[id]
+        else:
+            self.by_id[id] = now
 
 
 def shown_name(services: Services, words: Catalog, account: Account) -> str:

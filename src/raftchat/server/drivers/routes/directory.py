@@ -82,7 +82,7 @@ async def _get_people(services: Services, request: Request) -> Response:
     require_current(services, session)
     if (people := services.visibility.people(session)) is not None:
         rows = Directory.of(services).part(people)
-        return json_response(services, {"Version": version_of(rows), "People": list(rows.values())})
+        return json_response(services, {"Version": version_of(rows), "People": [each.row for each in rows.values()]})
     gzip = accepts_gzip(request)
     headers = [(b"content-encoding", b"gzip")] if gzip else []
     return json_response(services, Directory.of(services).body(gzip=gzip), headers=headers)

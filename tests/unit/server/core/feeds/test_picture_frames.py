@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from raftchat.chat.commands import Command
 from raftchat.chat.files.commands import remove_picture, set_picture
 from raftchat.config import Config
 from raftchat.server.core.feeds import pictures
@@ -36,16 +37,24 @@ def test_a_compact_socket_gets_parts_and_then_only_changes(monkeypatch: pytest.M
     monkeypatch.setattr(pictures, "_PART", 3)
     chat, compact, late, released = Chat(), Socket(), Socket(), Socket()
     faults = strict_faults()
-    replica, guest = SimpleNamespace(state=chat.state, subscribe=lambda *_, **__: None), SimpleNamespace(session=None)
+    replica = SimpleNamespace(state=chat.state, replayed=True, subscribe=lambda *_, **__: None)
+    guest = SimpleNamespace(session=None)
     service = pictures.PictureFeed(SimpleNamespace(config=Config(), replica=replica, faults=faults))
+    chat.state.journal.turn_on()
+
+    def do(command: Command) -> None:
+        chat.do(command)
+        events = chat.state.journal.take()
+        service._note_changes(SimpleNamespace(events=lambda kind: [each for each in events if type(each) is kind]))
+
     for account in chat.people:
-        chat.do(set_picture(account, "a" * 64, 1))
+        do(set_picture(account, "a" * 64, 1))
     service.opened(Subscription(compact, guest, None, 0, is_compact=True, history=None, faults=faults))
     service.opened(Subscription(released, guest, None, 0, is_compact=False, history=None, faults=faults))
-    chat.do(remove_picture(chat.people[-1]))
-    chat.do(set_picture(chat.people[0], "b" * 64, 1))
+    do(remove_picture(chat.people[-1]))
+    do(set_picture(chat.people[0], "b" * 64, 1))
     service.opened(Subscription(late, guest, None, 0, is_compact=True, history=None, faults=faults))
-    chat.do(set_picture(chat.people[0], "a" * 64, 1))
+    do(set_picture(chat.people[0], "a" * 64, 1))
     for _ in range(4):
         service.tick()
     whole = json.loads(service.body(None))["Avatars"]
@@ -55,6 +64,6 @@ def test_a_compact_socket_gets_parts_and_then_only_changes(monkeypatch: pytest.M
     assert [len(frame["Pictures"]["Avatars"]) for frame in released.frames] == [4, 4, 4]
 
     compact.frames.clear()
-    chat.do(remove_picture(chat.people[0]))
+    do(remove_picture(chat.people[0]))
     service.tick()
     assert compact.frames == [{"PicturesChanged": {"Logo": None, "Avatars": {'"a': None}}}]

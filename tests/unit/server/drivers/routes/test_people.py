@@ -6,12 +6,15 @@ import json
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
+from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.state import ChatState
+from raftchat.server.core.views import directory
 from raftchat.server.core.views.directory import Directory
 from raftchat.server.jobs import purging
 from tests.support.rest import problem
@@ -113,6 +116,36 @@ def test_a_socket_gets_only_the_rows_that_changed_and_both_namesakes_are_marked(
         office.post(office.zoe, "the first frame", "hall")
         assert "Post" in json.loads(guest.recv(5))
         assert "Post" in json.loads(narrow.recv(5))
+
+
+def test_a_change_of_one_person_renders_only_their_row(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
+    office.profile(office.zoe, DisplayName="Zoe Adams")
+    monkeypatch.setattr(directory, "row_of", rendering := Mock(wraps=directory.row_of))
+    for command in (
+        set_profile(yan := office.account("yan"), status="away"),
+        set_profile(yan, display_name="Yan Li"),
+        account_commands.disable(yan, By(LOCAL_ADMIN, "")),
+    ):
+        office.commit(command)
+        assert len(office.ask("GET", "/team/people", office.bob).json()["People"]) == 3
+    assert [call.args[1].name for call in rendering.call_args_list] == ["yan"] * 3
+
+
+def test_a_full_list_marks_all_display_names_and_a_deletion_makes_room(
+    office: Office, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def listed() -> dict[str, bool]:
+        return {
+            row["User"]: "Ambiguous" in row for row in office.ask("GET", "/team/people", office.bob).json()["People"]
+        }
+
+    monkeypatch.setattr(directory, "LISTED_MAX", 3)
+    office.profile(office.zoe, DisplayName="Zoe Adams")
+    assert listed() == {"zoe": False, "yan": False, "bob": False}
+    office.commit(account_commands.register("eve", "hash"))
+    assert listed() == {"zoe": True, "yan": False, "bob": False}
+    office.ask("DELETE", "/users/yan", office.bob)
+    assert list(listed().items()) == [("zoe", False), ("bob", False), ("eve", False)]
 
 
 def test_a_leaver_gets_no_direct_messages_and_an_administrator_takes_over_the_hooks(office: Office) -> None:
