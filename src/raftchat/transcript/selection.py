@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from array import array
 from bisect import bisect_left
-from collections.abc import Callable, Collection, Generator, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import closing
 from datetime import datetime
 from itertools import batched, chain, islice
@@ -24,12 +24,12 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.messages.rendering import render_messages
 from raftchat.chat.rooms.lines import Line
 from raftchat.chat.state import ChatState
+from raftchat.common.steps import Steps
 from raftchat.search import query
 from raftchat.search.every_match import EveryMatch
 from raftchat.transcript.period import ALWAYS, Period
 
 Post = dict[str, Any]
-type Steps[Result] = Generator[None, None, Result]
 BATCH = 25
 """How many messages one step renders. The largest have 256 KiB each."""
 _IDS_AT_ONCE = 200

@@ -2,14 +2,16 @@
 
 from dataclasses import replace
 from random import Random
+from unittest.mock import patch
 
 import pytest
 
 from raftchat.chat.apply import advance
-from raftchat.chat.commands import KIND_REMOVE_ROOM, KIND_TRIM, parse_trims
+from raftchat.chat.commands import KIND_REMOVE_ROOM, KIND_TRIM, parse_trims, remove_room
 from raftchat.chat.retention.policy import Policy
-from raftchat.chat.retention.retention import plan
+from raftchat.chat.retention.retention import dry_run, plan
 from raftchat.chat.state import ChatState
+from raftchat.common.steps import at_once
 from tests.support.chat.memory_log import MemoryLog
 from tests.unit.chat.states import applied
 
@@ -52,6 +54,20 @@ def rooms_with(*counts, gap_ms=10):
 
 def losses(made):
     return {room.key.decode(): room.messages for room in made.rooms}
+
+
+@pytest.mark.parametrize("policy", [Policy(max_age_ms=1), Policy(max_messages=1)])
+def test_a_dry_run_pauses_after_each_room_and_skips_one_that_is_removed_meanwhile(policy):
+    log, state = rooms_with(3, 2, 2, 2)
+    expected = losses(planned(log, state, 10**6, policy))
+    steps = dry_run(state, log, 10**6, cluster=policy, rooms={}, rooms_max=10)
+    with patch.object(log, "trim", wraps=log.trim) as trim:
+        while not trim.called:
+            next(steps)
+    assert trim.call_count == 1
+    advance(state, log, index := log.command(remove_room(b"b")), index)
+    del expected["b"]
+    assert losses(at_once(steps)) == expected
 
 
 def test_without_policies_nothing_goes_and_nothing_is_looked_up():

@@ -18,6 +18,7 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
+from raftchat.common.steps import Steps, at_once
 
 _STILL_ACTIVE_MS = 60_000
 _COMMAND_OVERHEAD_BYTES = 64
@@ -115,8 +116,24 @@ def plan(
 
     Raises the log's read errors except `faults`. Rooms with those are skipped and listed in `unreadable`.
     """
-    planner = _Planner(state, source, now_ms, cluster or Policy(), rooms, record_size_max_bytes, rooms_max, faults)
-    return planner.plan(look_at_all=look_at_all, messages_max=messages_max)
+    planner = _Planner(state, source, now_ms, cluster or Policy(), rooms, rooms_max, faults)
+    return planner.plan(record_size_max_bytes, look_at_all=look_at_all, messages_max=messages_max)
+
+
+def dry_run(
+    state: ChatState,
+    source: Source,
+    now_ms: int,
+    *,
+    cluster: Policy | None,
+    rooms: Mapping[bytes, Policy],
+    rooms_max: int,
+) -> Steps[Plan]:
+    """Like `plan`, but without commands, and entries may be applied between its steps.
+
+    Each room is measured as it is at its turn. Raises the log's read errors.
+    """
+    return _Planner(state, source, now_ms, cluster or Policy(), dict(rooms), rooms_max, ()).dry_run()
 
 
 def lost_by(state: ChatState, source: Source, now_ms: int, cluster: Policy, record_size_max_bytes: int) -> int:
@@ -156,7 +173,6 @@ class _Planner:
         now_ms: int,
         cluster: Policy,
         policies: Mapping[bytes, Policy],
-        record_size_max_bytes: int,
         rooms_max: int | None,
         faults: tuple[type[Exception], ...],
     ) -> None:
@@ -165,7 +181,6 @@ class _Planner:
         self._now_ms = now_ms
         self._cluster = cluster
         self._policies = policies
-        self._record_size_max_bytes = record_size_max_bytes
         self._left = len(state.rooms) if rooms_max is None else rooms_max
         """Rooms that may still be changed."""
         self._faults = faults
@@ -177,20 +192,28 @@ class _Planner:
         """The totals that remain after these removals."""
         self._plan = Plan()
 
-    def plan(self, *, look_at_all: bool, messages_max: int | None) -> Plan:
+    def plan(self, record_size_max_bytes: int, *, look_at_all: bool, messages_max: int | None) -> Plan:
+        at_once(self._measure(look_at_all=look_at_all))
+        if messages_max is not None:
+            self._shorten(messages_max)
+        self._plan.commands = [remove_room(key, room.last_id) for key, room in self._removed.items()]
+        self._plan.commands += _split(map(trim_json, self._trims()), record_size_max_bytes)
+        return self._with_losses()
+
+    def dry_run(self) -> Steps[Plan]:
+        yield from self._measure(look_at_all=False)
+        return self._with_losses()
+
+    def _measure(self, *, look_at_all: bool) -> Steps[None]:
         self._remove_rooms(self._empty_rooms())
         self._remove_rooms(self._rooms_beyond_max())
         # The backlog of whole rooms does not keep growing, so the cluster's limits can wait for it.
         look_at_all &= not self._plan.more
-        self._cut_by_own_limits(share=look_at_all and any(self._beyond_clusters()))
+        yield from self._cut_by_own_limits(share=look_at_all and any(self._beyond_clusters()))
         if self._plan.more and look_at_all and any(self._beyond_clusters()):
             self._look_at_waiting()
         if look_at_all or not self._plan.more:
-            self._cut_oldest()
-        if messages_max is not None:
-            self._shorten(messages_max)
-        self._write()
-        return self._plan
+            yield from self._cut_oldest()
 
     def _least[T: (bytes, tuple[int, bytes])](self, found: Iterable[T]) -> list[T]:
         """The smallest items, ascending: as many as rooms may still be changed, plus one so `_take` sees a rest.
@@ -248,7 +271,7 @@ class _Planner:
         rooms = self._state.rooms.items()
         return self._least((room.first_id, key) for key, room in rooms if room.count and key not in left_out)
 
-    def _cut_by_own_limits(self, *, share: bool) -> None:
+    def _cut_by_own_limits(self, *, share: bool) -> Steps[None]:
         """`share`: if more rooms are due than may be changed, reserve a share for the cluster's limits."""
         rooms = self._state.rooms
         own = ((key, rooms[key]) for key in self._policies if key in rooms)
@@ -259,7 +282,9 @@ class _Planner:
         others = self._left // _CLUSTERS_SHARE if share and len(oldest) > self._left else 0
         self._left -= others
         for key in self._take([key for _, key in oldest]):
-            self._cut(key, self._own_limits(key))
+            if key in rooms:  # It may have been removed during a pause.
+                self._cut(key, self._own_limits(key))
+            yield
         self._left += others
 
     def _own_limits(self, key: bytes) -> _Limits:
@@ -327,7 +352,7 @@ class _Planner:
         (entry,) = self._source.entries(index, index)
         return entry.time_ms < before_ms or index < below
 
-    def _cut_oldest(self) -> None:
+    def _cut_oldest(self) -> Steps[None]:
         """Enforce the cluster's limits on what the other rules have left."""
         beyond_messages, beyond_bytes = self._beyond_clusters()
         if not beyond_messages and not beyond_bytes:
@@ -343,10 +368,13 @@ class _Planner:
             # Without the unreadable part, the oldest messages cannot be determined.
             self._plan.unreadable[b""] = error
             return
+        yield
         again = sorted((cut.first_id, key) for key, cut in self._cuts.items() if 0 < cut.first_id < below)
         more = [key for first_id, key in self._oldest(self._cuts) if first_id < below]
         for key in [*(key for _, key in again), *self._take(more)]:
-            self._cut(key, _Limits(below=below))
+            if key in self._state.rooms:
+                self._cut(key, _Limits(below=below))
+            yield
 
     def _beyond_clusters(self) -> tuple[int, int]:
         """How many messages, and bytes, are beyond the cluster's limits."""
@@ -386,16 +414,14 @@ class _Planner:
                     self._cut(key, _Limits(messages=left))
             left -= cut.messages
 
-    # Building the commands
+    # Building the result
 
-    def _write(self) -> None:
-        commands = self._plan.commands
+    def _with_losses(self) -> Plan:
         for key, room in self._removed.items():
-            commands.append(remove_room(key, room.last_id))
             self._plan.rooms.append(RoomLoss(key, room.count, room.bytes, removed=True, below=room.last_id + 1))
-        commands += _split(map(trim_json, self._trims()), self._record_size_max_bytes)
         for key, cut in self._cuts.items():
             self._plan.rooms.append(RoomLoss(key, cut.messages, cut.bytes, removed=False, below=cut.floor))
+        return self._plan
 
     def _trims(self) -> Iterator[RoomTrim]:
         for key, cut in list(self._cuts.items()):

@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
+from raftchat.common.steps import Steps
+
 _SLICE_S = 0.001
 
 
@@ -18,3 +20,13 @@ class TimeSlices:
         if self._clock_s() >= self._until_s:
             await asyncio.sleep(0)
             self._until_s = self._clock_s() + _SLICE_S
+
+    async def complete[Result](self, steps: Steps[Result]) -> Result:
+        """Run the steps, pausing between them when that is due."""
+        try:
+            while True:
+                next(steps)
+                await self.pause_if_due()
+        except StopIteration as end:
+            result: Result = end.value
+            return result

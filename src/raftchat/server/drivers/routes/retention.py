@@ -20,6 +20,7 @@ from raftchat.chat.retention import retention
 from raftchat.chat.retention.policy import KEEP_LEVEL, POLICY_MAX, Policy, limit_names
 from raftchat.chat.retention.retention import Plan
 from raftchat.chat.retention.retention_clock import RetentionClock
+from raftchat.common.steps import Steps
 from raftchat.common.units import format_duration
 from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS, Config
 from raftchat.server.core.access.administration import Manager, cluster_manager, room_manager
@@ -32,6 +33,7 @@ from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem, refused_body, unreadable
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.retention import LISTED_MAX, NOTABLE, dry_run_json
 from raftchat.server.drivers.routes.cluster import raft_status
 from raftchat.server.drivers.routes.request import query_of, room_of
@@ -39,7 +41,7 @@ from raftchat.server.drivers.routes.request import query_of, room_of
 log = logging.getLogger(__name__)
 
 _EXAMINED_MAX = 2_000
-"""Rooms that a dry run examines in detail. Each takes about 50 µs, during which other requests wait."""
+"""Rooms that a dry run examines in detail. Each takes about 50 µs."""
 _CLUSTER = b""
 """Key of the cluster's policy; no room has it."""
 _EFFECTIVE = "Effective"
@@ -164,7 +166,8 @@ async def _dry_run(services: Services, request: Request, key: bytes, policy: Pol
     manager = await _manager(services, request, key)  # The right may have ended meanwhile.
     require_current(services, manager.session)
     try:
-        plan = _plan(services, key, policy, alone=manager.owner_of is not None)
+        steps = _plan(services, key, policy, alone=manager.owner_of is not None)
+        plan = await TimeSlices(services.clock_s).complete(steps)
     except (_log.LogError, OSError) as error:
         log.error("A retention dry run cannot read the log: %s", error)
         raise unreadable() from None
@@ -248,7 +251,7 @@ def _policy_json(services: Services, key: bytes) -> dict[str, Any]:
     return {**own.shown(cluster=False), _EFFECTIVE: effective.shown(cluster=False)}
 
 
-def _plan(services: Services, key: bytes, policy: Policy | None, *, alone: bool) -> Plan:
+def _plan(services: Services, key: bytes, policy: Policy | None, *, alone: bool) -> Steps[Plan]:
     """`alone`: plan only by this room's policy, and reveal nothing about other rooms."""
     replica = services.replica
     state = replica.state
@@ -264,15 +267,7 @@ def _plan(services: Services, key: bytes, policy: Policy | None, *, alone: bool)
         rooms = {**rooms, key: policy or Policy()}
     else:
         cluster = policy
-    return retention.plan(
-        state,
-        replica.reader,
-        now_ms,
-        cluster=cluster,
-        rooms=rooms,
-        record_size_max_bytes=config.record_size_max_bytes,
-        rooms_max=_EXAMINED_MAX,
-    )
+    return retention.dry_run(state, replica.reader, now_ms, cluster=cluster, rooms=rooms, rooms_max=_EXAMINED_MAX)
 
 
 def _change(body: bytes, key: bytes) -> tuple[Policy, list[str]]:
