@@ -5,14 +5,15 @@ Describes only what holds for every request. Each route is described beside its 
 
 from __future__ import annotations
 
+import asyncio
 import re
-from functools import cached_property
 
 import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
 import raftchat
+from raftchat.common.steps import Steps, at_once
 from raftchat.common.units import format_duration
 from raftchat.config import Config
 from raftchat.server.core.access.respond import text_headers
@@ -21,6 +22,7 @@ from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.security import API_HEADERS
 from raftchat.server.core.http.shape import schema_of, shapes_in
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.drivers.openapi_portable import portable, with_wide_numbers
 from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.drivers.routing import declared_routes
@@ -36,14 +38,19 @@ _OF_EVERY_WRITE = (400, 413, 415, 422)
 class _Document:
     def __init__(self, services: Services) -> None:
         self._services = services
+        self._bodies: dict[bool, bytes] = {}
+        """By whether it is portable."""
+        self._making = asyncio.Lock()
 
-    @cached_property
-    def _body(self) -> bytes:
-        return orjson.dumps(with_wide_numbers(document(self._services.config)), option=orjson.OPT_INDENT_2)
-
-    @cached_property
-    def _portable_body(self) -> bytes:
-        return orjson.dumps(portable(document(self._services.config)), option=orjson.OPT_INDENT_2)
+    async def _body(self, *, is_portable: bool) -> bytes:
+        """Make it at first use, with pauses for other requests: that takes about 0.2 s."""
+        async with self._making:
+            if is_portable not in self._bodies:
+                slices = TimeSlices(self._services.clock_s)
+                plain = await slices.complete(_document(self._services.config))
+                shown = await slices.complete((portable if is_portable else with_wide_numbers)(plain))
+                self._bodies[is_portable] = orjson.dumps(shown, option=orjson.OPT_INDENT_2)
+        return self._bodies[is_portable]
 
     @api.Route(
         "GET /openapi.json",
@@ -62,13 +69,20 @@ class _Document:
     )
     async def get(self, request: Request) -> Response:
         headers = text_headers(API_HEADERS) | {"Cache-Control": "no-cache"}
-        body = self._portable_body if query_of(self._services, request).flag("portable") else self._body
+        body = await self._body(is_portable=query_of(self._services, request).flag("portable"))
         return Response(body, media_type="application/json", headers=headers)
 
 
 def document(config: Config) -> Json:
+    return at_once(_document(config))
+
+
+def _document(config: Config) -> Steps[Json]:
+    routes = declared_routes()  # Their modules declare the schemas.
+    schemas = yield from _all_schemas(config)  # Before the paths, or the one step of `/ws` would prepare all frames.
     paths: dict[str, Json] = {}
-    for route, _ in declared_routes():
+    for route, _ in routes:
+        yield
         if route.operation_id:
             item = paths.setdefault(route.path, {})
             if in_path := _path_parameters(route, config):
@@ -88,7 +102,7 @@ def document(config: Config) -> Json:
         "paths": paths,
         "security": [{}, {"bearer": []}, {"cookie": []}, {"cookieByTls": []}],
         "components": {
-            "schemas": _all_schemas(config),
+            "schemas": schemas,
             "parameters": {"Room": api.path("room", api.room_shape(config), "Its name, or one of its `Aliases`.")},
             "headers": _HEADERS,
             "responses": {str(status): _refusal(status, text) for status, text in _STATUSES.items()},
@@ -126,11 +140,17 @@ def _request_body(body: Json) -> Json:
     return body | {"content": {"application/octet-stream": {"schema": text["schema"] | {"format": "binary"}}}}
 
 
-def _all_schemas(config: Config) -> Json:
-    for inner in [inner for shapes in api.SHAPES.values() for shape in shapes for inner in shapes_in(shape)]:
-        api.ref(inner)
-    schemas = {name: schema_of(config, *shapes) for name, shapes in api.SHAPES.items()}
+def _all_schemas(config: Config) -> Steps[Json]:
+    for shape in [shape for shapes in api.SHAPES.values() for shape in shapes]:
+        for inner in shapes_in(shape):
+            api.ref(inner)
+        yield
+    schemas = {}
+    for name, shapes in list(api.SHAPES.items()):
+        schemas[name] = schema_of(config, *shapes)
+        yield
     for by_name in api.SCHEMAS:
+        yield
         own = by_name(config)
         if taken := own.keys() & schemas.keys():
             raise ValueError(f"{by_name.__module__} declares schemas that another module has: {sorted(taken)}")

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from raftchat.common.steps import Steps
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.shape import REFERENCE
 
@@ -37,27 +38,28 @@ RENAMED = {
 _REFERENCES = {REFERENCE.format(name=old): REFERENCE.format(name=new) for old, new in RENAMED.items()}
 
 
-def with_wide_numbers(document: Json) -> Json:
+def with_wide_numbers(document: Json) -> Steps[Json]:
     """Return a copy whose numbers have 64 bits. Generators would take 32, which is too little for IDs and sizes."""
-    copy: Json = _changed(document, _widen)
-    return copy
+    return _changed(document, _widen)
 
 
-def portable(document: Json) -> Json:
+def portable(document: Json) -> Steps[Json]:
     """Return a copy without clashing names and patterns, with 64-bit numbers, and with one media type for each body."""
-    copy: Json = _changed(with_wide_numbers(document), _make_portable)
+    copy: Json = yield from _changed((yield from with_wide_numbers(document)), _make_portable)
     components = copy["components"]
     components["schemas"] = {RENAMED.get(name, name): schema for name, schema in components["schemas"].items()}
     return copy
 
 
-def _changed(value: Any, change: Callable[[Json], None]) -> Any:
-    if isinstance(value, list):
-        return [_changed(each, change) for each in value]
-    if not isinstance(value, dict):
-        return value
-    copy = {key: _changed(each, change) for key, each in value.items()}
-    change(copy)
+def _changed(value: Any, change: Callable[[Json], None]) -> Steps[Any]:
+    """Return a deep copy of a list or a dict, with `change` applied to each dict in it."""
+    copy = value.copy()
+    for key, each in value.items() if isinstance(value, dict) else enumerate(value):
+        if isinstance(each, (list, dict)):
+            copy[key] = yield from _changed(each, change)
+    if isinstance(copy, dict):
+        change(copy)
+        yield
     return copy
 
 

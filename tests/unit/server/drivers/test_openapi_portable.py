@@ -13,6 +13,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from raftchat.common.steps import at_once
 from raftchat.config import Config
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -23,7 +24,7 @@ from tests.support.repository import ROOT
 from tests.support.server.worker import Worker
 
 PLAIN = document(Config())
-PORTABLE = portable(PLAIN)
+PORTABLE = at_once(portable(PLAIN))
 OF_THE_RUNTIMES = (
     *("APIClient", "APIKey", "APIResponse", "ApiClient", "ApiResponse", "BasicAuth", "Configuration", "DefaultApi"),
     *("Middleware", "RequestContext", "ResponseContext", "ResponseError", "ServerConfiguration", "NullableTime"),
@@ -105,7 +106,7 @@ def test_each_body_has_one_media_type() -> None:
 
 def test_a_field_of_several_types_has_no_default() -> None:
     schemas = {"Age": {"type": ["string", "number"], "default": 1}, "Name": {"type": ["string", "null"], "default": ""}}
-    converted = portable({"components": {"schemas": schemas}})["components"]["schemas"]
+    converted = at_once(portable({"components": {"schemas": schemas}}))["components"]["schemas"]
     assert {name: "default" in schema for name, schema in converted.items()} == {"Age": False, "Name": True}
 
 

@@ -92,16 +92,22 @@ def schema_of(config: Config, *shapes: type[Shape]) -> Json:
 
 def shapes_in(shape: type[Shape]) -> Iterator[type[Shape]]:
     """Those that its schema refers to, at any depth."""
-    for field in msgspec.structs.fields(shape):
+    for field in fields_of(shape):
         for part in _parts_of(field.type):
             if isinstance(part, type) and issubclass(part, Shape):
                 yield from (part, *shapes_in(part))
 
 
 @cache
+def fields_of(shape: type[Shape]) -> tuple[msgspec.structs.FieldInfo, ...]:
+    """Cached, because msgspec evaluates the class's annotations at each call."""
+    return msgspec.structs.fields(shape)
+
+
+@cache
 def _members_of(shape: type[Shape]) -> list[_Member]:
     """Made on first use, so that a worker's start does not pay for it."""
-    return [_Member(field) for field in msgspec.structs.fields(shape)]
+    return [_Member(field) for field in fields_of(shape)]
 
 
 class _Member:

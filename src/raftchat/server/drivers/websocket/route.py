@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import cast
 
-from msgspec.structs import fields
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -15,7 +14,7 @@ from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.http.shape import Shape
+from raftchat.server.core.http.shape import Shape, fields_of
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.websocket.frames import FROM_CLIENT, FROM_NODE
 from raftchat.server.drivers.websocket.stream import HEARTBEAT_MAX_S
@@ -105,10 +104,10 @@ def _outline(shape: type[Shape]) -> str:
     """Its fields, as in `{"Typing":{"RoomName":…}}`. A large object is not spelt out."""
 
     def value(kind: object) -> str:
-        is_small = isinstance(kind, type) and issubclass(kind, Shape) and len(fields(kind)) <= _OUTLINED_FIELDS_MAX
+        is_small = isinstance(kind, type) and issubclass(kind, Shape) and len(fields_of(kind)) <= _OUTLINED_FIELDS_MAX
         return _outline(cast("type[Shape]", kind)) if is_small else "…"
 
-    return "{" + ",".join(f'"{field.encode_name}":{value(field.type)}' for field in fields(shape)) + "}"
+    return "{" + ",".join(f'"{field.encode_name}":{value(field.type)}' for field in fields_of(shape)) + "}"
 
 
 def _from_node() -> dict[type[Frame], str]:

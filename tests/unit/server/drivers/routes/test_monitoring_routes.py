@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from raftchat.common.steps import at_once
 from raftchat.config import Config
 from raftchat.server.core.http.problems import KINDS
 from raftchat.server.core.monitoring import counters
@@ -155,7 +156,7 @@ def operations() -> Iterator[tuple[str, str, dict[str, Any]]]:
 
 @pytest.mark.slow
 def test_the_document_is_served_and_its_references_lead_somewhere(shared: Worker) -> None:
-    assert shared.client.get("/openapi.json").json() == with_wide_numbers(DOCUMENT)
+    assert shared.client.get("/openapi.json").json() == at_once(with_wide_numbers(DOCUMENT))
 
     def walk(value: Any) -> Iterator[str]:
         if isinstance(value, dict):
