@@ -12,6 +12,8 @@ from .python_source import bracketed, docstring, module
 from .python_types import SIMPLE, PythonTypes, Type
 
 _STANDARD = {"collections.abc": ["Iterable", "Mapping"], "datetime": ["datetime"], "typing": ["Any", "Literal"]}
+_LAZY = {"raftchat.client.generated.answers": "answers", "raftchat.client.events": "events"}
+"""The modules that the calls reach through `client/lazy.py`, with their names there."""
 _ABOUT_KEY = "`key`: after `Unknown`, repeat the call with that error's `key`, and it takes effect once."
 
 
@@ -25,7 +27,7 @@ def async_module(calls: list[PlainCall], types: PythonTypes) -> str:
         "raftchat.client.paths": ["segment as _segment"],
     }
     body = "class PlainCalls(AddressCalls):\n" + "\n\n".join(methods)
-    return module("The calls of `Client` that are one request each.", imports | types.imports, body)
+    return module("The calls of `Client` that are one request each.", imports | _type_imports(types), body)
 
 
 def sync_module(calls: list[PlainCall], types: PythonTypes) -> str:
@@ -36,7 +38,18 @@ def sync_module(calls: list[PlainCall], types: PythonTypes) -> str:
         methods.append(f"{_head('def', call, types)}\n{bracketed(opening, (f'{n}={n}' for n in names), '))', 2)}")
     imports = {"raftchat.client.generated.calls": ["PlainCalls"], "raftchat.client.loop_thread": ["LoopThread"]}
     summary = "The calls of `SyncClient` that are one request each."
-    return module(summary, _STANDARD | imports | types.imports, "\n\n".join(methods))
+    return module(summary, _STANDARD | imports | _type_imports(types), "\n\n".join(methods))
+
+
+def _type_imports(types: PythonTypes) -> dict[str, list[str]]:
+    eager = {source: names for source, names in types.imports.items() if source not in _LAZY}
+    return eager | {"raftchat.client.lazy": [form for name in _LAZY.values() for form in (name, f"{name} as _{name}")]}
+
+
+def _lazily(code: str, types: PythonTypes, prefix: str = "") -> str:
+    """Put its module before each class of a lazy module. With the prefix `_`, no argument can hide that module."""
+    modules = {name: module for source, module in _LAZY.items() for name in types.imports[source]}
+    return re.sub(r'(?<!")\b\w+', lambda it: f"{prefix}{modules[it[0]]}.{it[0]}" if it[0] in modules else it[0], code)
 
 
 def _head(keyword: str, call: PlainCall, types: PythonTypes) -> str:
@@ -45,7 +58,8 @@ def _head(keyword: str, call: PlainCall, types: PythonTypes) -> str:
     named = [_parameter(each, types) for each in call.arguments if not each.is_positional]
     named += ["key: str | None = None"] * call.has_key
     parameters = ["self", *positional, *["*"] * bool(named), *named]
-    signature = bracketed(f"{keyword} {call.name}(", parameters, f") -> {_result(call, types).annotation}:", 1)
+    returns = _lazily(_result(call, types).annotation, types)
+    signature = bracketed(f"{keyword} {call.name}(", parameters, f") -> {returns}:", 1)
     notes = [f"- {_note(each)}" for each in call.arguments if each.description] + [f"- {_ABOUT_KEY}"] * call.has_key
     return f"{signature}\n{docstring([*call.paragraphs, *['\n'.join(notes)] * bool(notes)], 2)}"
 
@@ -133,7 +147,7 @@ def _request(call: PlainCall, types: PythonTypes) -> list[str]:
     lines.append(bracketed("_answer = await self._call(", given, ")", 2))
     if result.reader.startswith("_answer"):  # It is JSON, whose type mypy does not know.
         return [*lines, f"        _result: {result.annotation} = {result.reader}", "        return _result"]
-    return [*lines, f"        return {result.reader}"]
+    return [*lines, f"        return {_lazily(result.reader, types, '_')}"]
 
 
 def _path(call: PlainCall) -> str:

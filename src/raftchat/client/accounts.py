@@ -8,15 +8,9 @@ from datetime import datetime
 from typing import Any, Literal
 
 from raftchat.client.connection import authorization
-from raftchat.client.generated.answers import (
-    Account,
-    Device,
-    Grant,
-    Profile,
-    Session,
-)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import code_in, names, only_given
+from raftchat.client.lazy import answers
 from raftchat.client.paging import Pages, paged
 from raftchat.client.paths import user_path
 
@@ -25,7 +19,7 @@ from raftchat.client.paths import user_path
 class NewToken:
     token: str = field(repr=False)
     """The secret, for `Client(token=…)`. No node shows it again."""
-    session: Session
+    session: answers.Session
 
 
 class AccountCalls(PlainCalls):
@@ -86,11 +80,11 @@ class AccountCalls(PlainCalls):
             "ReadOnly": read_only or None,
         }
         value = await self._call("POST", f"{_account_path(user)}/tokens", body=body, idempotent=False)
-        return NewToken(value["Token"], Session.from_json(value))
+        return NewToken(value["Token"], answers.Session.from_json(value))
 
-    async def sessions(self, *, user: str | None = None) -> tuple[Session, ...]:
+    async def sessions(self, *, user: str | None = None) -> tuple[answers.Session, ...]:
         """Your logins and API tokens. Administrators may name another `user`."""
-        return tuple(map(Session.from_json, await self._get(f"{_account_path(user)}/sessions")))
+        return tuple(map(answers.Session.from_json, await self._get(f"{_account_path(user)}/sessions")))
 
     async def revoke_session(self, session_id: int, *, user: str | None = None) -> None:
         """End one login or API token."""
@@ -101,17 +95,17 @@ class AccountCalls(PlainCalls):
         await self._request("DELETE", f"{_account_path(user)}/sessions")
 
     @paged
-    async def users(self, contains: str = "") -> Pages[Account]:
+    async def users(self, contains: str = "") -> Pages[answers.Account]:
         """Every account whose name contains this text. For administrators; others have `people`."""
         async for page in self._pages("/users", only_given({"contains": contains or None})):
-            yield map(Account.from_json, page)
+            yield map(answers.Account.from_json, page)
 
     async def create_user(
         self, user: str, password: str, *, role: str | None = None, until: datetime | None = None
-    ) -> Account:
+    ) -> answers.Account:
         """Create an account for somebody else, who would use `register`. The rest is as for `set_role`."""
         body = only_given({"User": user, "Password": password, "Role": role, "Until": until and until.isoformat()})
-        return Account.from_json((await self._request("POST", "/users", json=body)).json())
+        return answers.Account.from_json((await self._request("POST", "/users", json=body)).json())
 
     async def set_role(self, user: str, role: str, *, until: datetime | Literal["never"] | None = None) -> None:
         """Give an account the role `admin`, `member` or `external`. For administrators.
@@ -133,7 +127,7 @@ class AccountCalls(PlainCalls):
         user: str | None = None,
         status_until: datetime | None = None,
         shared: bool = False,
-    ) -> Profile:
+    ) -> answers.Profile:
         """Change a profile. None leaves a text as it is, and an empty one removes it.
 
         `user` and `email` are for administrators. `shared` allows an `email` that another account has.
@@ -146,29 +140,29 @@ class AccountCalls(PlainCalls):
         texts = {"DisplayName": display_name, "Title": title, "Status": status, "Email": email}
         body = {**texts, "StatusUntil": status_until}
         path = f"{_account_path(user)}/profile"
-        return Profile.from_json(await self._call("PUT", path, query={"shared": shared or None}, body=body))
+        return answers.Profile.from_json(await self._call("PUT", path, query={"shared": shared or None}, body=body))
 
-    async def all_people(self) -> tuple[Profile, ...]:
+    async def all_people(self) -> tuple[answers.Profile, ...]:
         """Everybody, without e-mail addresses. `stream(people=True)` tells of changes."""
-        return tuple(map(Profile.from_json, (await self._get("/team/people"))["People"]))
+        return tuple(map(answers.Profile.from_json, (await self._get("/team/people"))["People"]))
 
-    async def grants(self, *, user: str | None = None, language: str | None = None) -> tuple[Grant, ...]:
+    async def grants(self, *, user: str | None = None, language: str | None = None) -> tuple[answers.Grant, ...]:
         """What you made that gives access. Administrators may name another `user`. Descriptions are in `language`."""
         path = f"{_account_path(user)}/grants"
-        return tuple(map(Grant.from_json, await self._get(path, **only_given({"language": language}))))
+        return tuple(map(answers.Grant.from_json, await self._get(path, **only_given({"language": language}))))
 
     async def confirm_mail_address(self, link: str) -> None:
         """Confirm your address with the link from its mail, or the code at its end."""
         await self._request("PUT", "/me/mail/address", json={"Code": code_in(link)})
 
-    async def add_device(self, subscription: Mapping[str, Any], *, page: str | None = None) -> Device:
+    async def add_device(self, subscription: Mapping[str, Any], *, page: str | None = None) -> answers.Device:
         """Have your pushes sent to a browser, whose `PushSubscription` is given as JSON.
 
         `page`: the web client's address, which a tap opens.
         The device ends with this client's login or token.
         """
         body = {**subscription, **only_given({"Page": page})}
-        return Device.from_json((await self._request("POST", "/me/devices", json=body)).json())
+        return answers.Device.from_json((await self._request("POST", "/me/devices", json=body)).json())
 
 
 def _account_path(user: str | None) -> str:

@@ -5,11 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 
-from raftchat.client.generated.answers import (
-    Bot,
-)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import NULL, names
+from raftchat.client.lazy import answers
 from raftchat.client.paths import segment
 from raftchat.client.values import RequestUrls
 
@@ -25,7 +23,7 @@ class BotCalls(PlainCalls):
         request_urls: RequestUrls | None = None,
         address: str | None = None,
         subscriptions: Sequence[str] | Literal["all"] | None = None,
-    ) -> Bot:
+    ) -> answers.Bot:
         """Create a bot, and return it with its tokens.
 
         `commands`: such as "/deploy". `manifest`: of a Slack app. `invited_only`: it begins in no room.
@@ -34,7 +32,7 @@ class BotCalls(PlainCalls):
         listed = names(commands) if commands or manifest is None else None
         body = {"Name": name, "Commands": listed, "InvitedOnly": invited_only or None, "Manifest": manifest}
         body |= _for_program(request_urls, address, subscriptions)
-        return Bot.from_json(await self._call("POST", "/team/bots", body=body, idempotent=False))
+        return answers.Bot.from_json(await self._call("POST", "/team/bots", body=body, idempotent=False))
 
     async def set_bot(
         self,
@@ -48,7 +46,7 @@ class BotCalls(PlainCalls):
         request_urls: RequestUrls | None = None,
         address: str | None = None,
         subscriptions: Sequence[str] | Literal["all"] | None = None,
-    ) -> Bot:
+    ) -> answers.Bot:
         """Change a bot. What is None stays as it is. A disabled bot's tokens work again once it is enabled.
 
         `RequestUrls()` removes its URLs. After Unknown, `renew_bot_tokens` gives a signing secret.
@@ -58,7 +56,7 @@ class BotCalls(PlainCalls):
         # A repeat would succeed without the signing secret.
         may_set_urls = request_urls is not None or _lists_urls(manifest or {})
         path = f"/team/bots/{segment(name)}"
-        return Bot.from_json(await self._call("PATCH", path, body=body, idempotent=not may_set_urls))
+        return answers.Bot.from_json(await self._call("PATCH", path, body=body, idempotent=not may_set_urls))
 
 
 def _lists_urls(part: object) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from raftchat.client.accounts import AccountCalls
 from raftchat.client.archives import ArchiveCalls
@@ -17,10 +18,12 @@ from raftchat.client.position_file import PositionFile
 from raftchat.client.rooms import RoomCalls
 from raftchat.client.schedule import ScheduleCalls
 from raftchat.client.search import SearchCalls
-from raftchat.client.stream import Stream
 from raftchat.client.tasks import TaskCalls
 from raftchat.client.team import TeamCalls
 from raftchat.client.timing import Backoff
+
+if TYPE_CHECKING:
+    from raftchat.client.stream import Stream
 
 
 class Client(
@@ -122,6 +125,8 @@ class Client(
         heartbeat_s: int | None,
         **flags: bool,
     ) -> Stream:
+        from raftchat.client.stream import Stream  # Imported late, because most programs need no WebSocket.
+
         backoff = Backoff(self._random)
         ask_account = self.me if self._headers else None
         file = None if position_file is None else PositionFile(position_file, rooms, ask_account)

@@ -13,11 +13,9 @@ from urllib.parse import quote
 
 from raftchat.client.connection import Body, OnProgress
 from raftchat.client.errors import ClientError, Problem, Refused
-from raftchat.client.generated.answers import (
-    Message,
-)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.lazy import answers
 from raftchat.client.paging import Pages, paged
 from raftchat.client.paths import segment
 from raftchat.client.values import File
@@ -79,10 +77,10 @@ class FileCalls(PlainCalls):
             raise ClientError(f"the bytes of {file.name!r} do not match its hash")
 
     @paged
-    async def room_files(self, room: str, *, before: int | None = None) -> Pages[Message]:
+    async def room_files(self, room: str, *, before: int | None = None) -> Pages[answers.Message]:
         """The messages of a room that have `files`, newest first. `before`: only lower IDs."""
         async for page in self._pages(f"{await self._room_path(room)}/files", only_given({"before": before})):
-            yield map(Message.from_json, page)
+            yield map(answers.Message.from_json, page)
 
     async def set_avatar(self, picture: bytes | None) -> None:
         """Set your picture: a PNG, JPEG, GIF or WebP. None removes it."""

@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import batched
 
-from raftchat.client.generated.answers import (
-    InboxItem,
-    MyThread,
-    UnreadRoom,
-)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.lazy import answers
 from raftchat.client.paging import Pages, paged
 from raftchat.client.paths import segment
 
@@ -29,7 +25,7 @@ class InboxCalls(PlainCalls):
         collapse: bool = False,
         personal: bool = False,
         questions: bool = False,
-    ) -> Pages[InboxItem]:
+    ) -> Pages[answers.InboxItem]:
         """Direct messages, mentions, keywords, and replies in threads that you follow, newest first.
 
         With `collapse`, each page that is fetched leaves out a thread's older replies. `personal` keeps only direct
@@ -38,18 +34,18 @@ class InboxCalls(PlainCalls):
         flags = {"collapse": collapse or None, "personal": personal or None, "questions": questions or None}
         query = only_given({"unread": unread, "before": before} | flags)
         async for page in self._pages("/me/inbox", query):
-            yield map(InboxItem.from_json, page)
+            yield map(answers.InboxItem.from_json, page)
 
     @paged
-    async def unread_rooms(self) -> Pages[UnreadRoom]:
+    async def unread_rooms(self) -> Pages[answers.UnreadRoom]:
         """Your unread rooms with their busiest threads, starred rooms first. To clear one, mark it read to `up_to`."""
         async for page in self._pages("/me/inbox/rooms", {}):
-            yield map(UnreadRoom.from_json, page)
+            yield map(answers.UnreadRoom.from_json, page)
 
-    async def my_threads(self, room: str, ids: Iterable[int]) -> tuple[MyThread, ...]:
+    async def my_threads(self, room: str, ids: Iterable[int]) -> tuple[answers.MyThread, ...]:
         """The threads that begin with these messages, in their order. A room that you cannot see has none."""
         room = await self.resolve_room(room)
         roots, threads = [str(int(each)) for each in ids], []
         for batch in batched(roots, _THREADS_MAX, strict=False):
             threads += await self._get(f"/me/threads/{segment(room)}", ids=",".join(batch))
-        return tuple(map(MyThread.from_json, threads))
+        return tuple(map(answers.MyThread.from_json, threads))

@@ -12,11 +12,9 @@ from urllib.parse import parse_qsl, quote
 
 from raftchat.client.connection import read_params, warn_of_dropped_fields
 from raftchat.client.errors import Refused
-from raftchat.client.generated.answers import (
-    Message,
-)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.lazy import answers
 from raftchat.client.paging import Pages, paged
 from raftchat.client.values import File, Layout
 
@@ -44,7 +42,7 @@ class Posted:
 class Page:
     """Messages of one room, oldest first."""
 
-    messages: tuple[Message, ...]
+    messages: tuple[answers.Message, ...]
     older: bool
     """There are messages before the first."""
     newer: bool
@@ -166,11 +164,11 @@ class MessageCalls(PlainCalls):
         params = {"limit": limit, **read_params(given, local), **({"placeholders": True} if placeholders else {})}
         response = await self._request("GET", await self._room_path(room), params=params)
         link = response.headers.get("link", "")
-        messages = tuple(Message.from_json(value) for value in response.json())
+        messages = tuple(answers.Message.from_json(value) for value in response.json())
         return Page(messages, 'rel="prev"' in link, 'rel="next"' in link)
 
     @paged
-    async def history(self, room: str, *, after: int = 0, thread: int | None = None) -> Pages[Message]:
+    async def history(self, room: str, *, after: int = 0, thread: int | None = None) -> Pages[answers.Message]:
         """Every message of a room or thread with a higher ID, oldest first, page by page, until there are no more."""
         room = await self.resolve_room(room)
         while True:

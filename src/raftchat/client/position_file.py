@@ -11,12 +11,12 @@ from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 from typing import Any
 
-from raftchat.client.generated.answers import Account
+from raftchat.client.lazy import answers
 
 
 class PositionFile:
     def __init__(
-        self, path: str | os.PathLike[str], rooms: Sequence[str], me: Callable[[], Awaitable[Account]] | None
+        self, path: str | os.PathLike[str], rooms: Sequence[str], me: Callable[[], Awaitable[answers.Account]] | None
     ) -> None:
         """`me` asks for the program's account; None for a guest."""
         self._path = Path(path).absolute()

@@ -6,12 +6,9 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from raftchat.client.connection import read_params
-from raftchat.client.events import MyRoom
-from raftchat.client.generated.answers import (
-    Room,
-)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.lazy import answers, events
 from raftchat.client.paging import Pages, paged
 from raftchat.client.paths import room_path, segment
 
@@ -20,7 +17,7 @@ from raftchat.client.paths import room_path, segment
 class RoomPage:
     """Rooms by name, in order of code points."""
 
-    rooms: tuple[Room, ...]
+    rooms: tuple[answers.Room, ...]
     more: bool
 
 
@@ -41,10 +38,10 @@ class RoomCalls(PlainCalls):
         params = {"details": "true", "limit": limit, **read_params(given, local)}
         response = await self._request("GET", "/rooms", params=params)
         more = 'rel="next"' in response.headers.get("link", "")
-        return RoomPage(tuple(Room.from_json(value) for value in response.json()), more)
+        return RoomPage(tuple(answers.Room.from_json(value) for value in response.json()), more)
 
     @paged
-    async def all_rooms(self, *, prefix: str = "") -> Pages[Room]:
+    async def all_rooms(self, *, prefix: str = "") -> Pages[answers.Room]:
         """Every room, in order of names, page by page."""
         after = ""
         while True:
@@ -55,10 +52,10 @@ class RoomCalls(PlainCalls):
             after = page.rooms[-1].name
 
     @paged
-    async def my_rooms(self, *, prefix: str = "") -> Pages[MyRoom]:
+    async def my_rooms(self, *, prefix: str = "") -> Pages[events.MyRoom]:
         """Every room as your account has it, in order of names."""
         async for page in self._pages("/me/rooms", {"prefix": prefix}):
-            yield map(MyRoom.from_json, page)
+            yield map(events.MyRoom.from_json, page)
 
     async def create_room(self, room: str) -> None:
         """Create a public room that stays without messages."""

@@ -6,11 +6,9 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Any, Literal
 
-from raftchat.client.generated.answers import (
-    Scheduled,
-)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given, time_text
+from raftchat.client.lazy import answers
 from raftchat.client.paging import Pages, paged
 from raftchat.client.values import File, Repeat
 
@@ -51,10 +49,10 @@ class ScheduleCalls(PlainCalls):
         return int(response.json()["ID"])
 
     @paged
-    async def scheduled(self, *, language: str = "") -> Pages[Scheduled]:
+    async def scheduled(self, *, language: str = "") -> Pages[answers.Scheduled]:
         """Your messages and reminders that wait, and those that could not be posted, with why in `language`."""
         async for page in self._pages("/me/scheduled", {"language": language} if language else {}):
-            yield map(Scheduled.from_json, page)
+            yield map(answers.Scheduled.from_json, page)
 
     async def change_scheduled(
         self,

@@ -6,11 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from raftchat.client.generated.answers import (
-    Message,
-)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import only_given
+from raftchat.client.lazy import answers
 from raftchat.client.paging import Pages, paged
 
 
@@ -43,7 +41,7 @@ class FoundConversation:
 @dataclass(frozen=True, slots=True)
 class Found:
     room: str
-    message: Message
+    message: answers.Message
     marks: tuple[slice, ...]
     """The parts of the text that matched: `message.text[mark]`."""
     corrections: Mapping[str, str] = field(default_factory=dict, hash=False)
@@ -60,7 +58,7 @@ class Found:
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Found:
         marks = tuple(slice(*mark) for mark in value["Marks"])
-        message = Message.from_json(value["Post"])
+        message = answers.Message.from_json(value["Post"])
         room, conversation = value["RoomName"], None
         if thread := value.get("Conversation"):
             posts = tuple(cls.from_json({"RoomName": room, **each}) for each in thread["Posts"])

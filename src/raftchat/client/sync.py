@@ -14,19 +14,21 @@ from collections import deque
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Sequence
 from random import Random
 from ssl import SSLContext
-from typing import Any, Concatenate, Self
+from typing import TYPE_CHECKING, Any, Concatenate, Self
 
 import httpx2
 
 from raftchat.client.client import Client
 from raftchat.client.connection import random_key
 from raftchat.client.errors import Unreachable
-from raftchat.client.events import Event
 from raftchat.client.generated.sync_calls import SyncPlainCalls
 from raftchat.client.loop_thread import Call, Closed, LoopThread
 from raftchat.client.paging import pages_of
-from raftchat.client.stream import Stream
 from raftchat.client.timing import Clock
+
+if TYPE_CHECKING:
+    from raftchat.client.events import Event
+    from raftchat.client.stream import Stream
 
 _AHEAD_EVENTS = 256
 

@@ -6,12 +6,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
-from raftchat.client.generated.answers import (
-    Invite,
-    MailedInvites,
-)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.json_values import code_in, names, null_if_none, only_given
+from raftchat.client.lazy import answers
 from raftchat.client.paths import segment
 
 
@@ -61,7 +58,7 @@ class TeamCalls(PlainCalls):
         rooms: Sequence[str] = (),
         external: bool = False,
         until: datetime | None = None,
-    ) -> Invite:
+    ) -> answers.Invite:
         """Create an invite link. A retry may leave another invite whose link nobody has.
 
         `expires_in`: seconds, or a text such as "30d".
@@ -69,7 +66,7 @@ class TeamCalls(PlainCalls):
         people or a private room works once.
         """
         body = _invite_body(expires_in, uses, rooms, external, until)
-        return Invite.from_json(await self._call("POST", "/invites", body=body))
+        return answers.Invite.from_json(await self._call("POST", "/invites", body=body))
 
     async def mail_invites(
         self,
@@ -80,17 +77,21 @@ class TeamCalls(PlainCalls):
         external: bool = False,
         until: datetime | None = None,
         language: str | None = None,
-    ) -> MailedInvites:
+    ) -> answers.MailedInvites:
         """Mail each of at most 100 addresses an invite for one person. The options are those of `create_invite`.
 
         Look at `unsent`: the call raises Refused only if no address gets an invite.
         """
         body = _invite_body(expires_in, 1, rooms, external, until) | {"Mail": names(addresses), "Language": language}
-        return MailedInvites.from_json(await self._call("POST", "/invites", body=body, idempotent=False, is_slow=True))
+        return answers.MailedInvites.from_json(
+            await self._call("POST", "/invites", body=body, idempotent=False, is_slow=True)
+        )
 
-    async def invites(self) -> tuple[Invite, ...]:
+    async def invites(self) -> tuple[answers.Invite, ...]:
         """The invite links, newest first."""
-        return tuple(map(Invite.from_json, (await self._request("GET", "/invites", params={"list": True})).json()))
+        return tuple(
+            map(answers.Invite.from_json, (await self._request("GET", "/invites", params={"list": True})).json())
+        )
 
     async def groups(self) -> dict[str, tuple[str, ...]]:
         """The accounts that `@name` mentions, by that name."""

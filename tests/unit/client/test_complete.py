@@ -7,10 +7,12 @@ import inspect
 import json
 import re
 import subprocess
+import typing
 
 import httpx2
 import pytest
 
+from raftchat import client
 from raftchat.client import Client, Refused, Stream, SyncClient, SyncStream
 from raftchat.config import Config
 from raftchat.server.drivers.openapi import document
@@ -86,6 +88,12 @@ def test_the_synchronous_client_has_the_same_calls_and_arguments() -> None:
         assert inspect.signature(twin).parameters == inspect.signature(original).parameters, name
         assert name in ("close", "__init__") or twin.__doc__ == original.__doc__, name
         assert not inspect.iscoroutinefunction(twin), name
+
+
+def test_the_package_lists_its_names_although_it_imports_them_late() -> None:
+    assert {"Account", "Arrival", "Client", "File", "SyncStream"} <= {*client.__all__} <= {*dir(client)}
+    assert not hasattr(client, "Nothing")
+    assert typing.get_type_hints(SyncClient.me)["return"] is client.Account
 
 
 def test_the_synchronous_stream_has_all_that_a_stream_has() -> None:

@@ -15,57 +15,7 @@ from raftchat.client.json_values import (
     null_if_none as _null_if_none,
 )
 from raftchat.client.paths import segment as _segment
-from raftchat.client.events import MyRoom
-from raftchat.client.generated.answers import (
-    Account,
-    AddedPeople,
-    AssistantSettings,
-    Availability,
-    Bot,
-    BotStatus,
-    CallCredentials,
-    CallSettings,
-    DefaultRooms,
-    Device,
-    FactorRule,
-    Factors,
-    FileTexts,
-    Holdings,
-    Hook,
-    HookPolicy,
-    Line,
-    LinkPreviewSettings,
-    MailSettings,
-    MailedLinks,
-    MemberRights,
-    Merged,
-    Message,
-    MissingPeople,
-    MonthOfUse,
-    MovedMessage,
-    MyMail,
-    MyThread,
-    Note,
-    OwnRights,
-    Profile,
-    PushAnswer,
-    PushSettings,
-    ResetLink,
-    Room,
-    RoomMember,
-    RoomReminder,
-    RoomSettings,
-    Section,
-    Settings,
-    SoleRoom,
-    Task,
-    TeamProfile,
-    TeamRoom,
-    TeamSettings,
-    TotpSecret,
-    UrgentAddressee,
-    UserHook,
-)
+from raftchat.client.lazy import (answers, answers as _answers, events, events as _events)
 
 
 class PlainCalls(AddressCalls):
@@ -75,7 +25,7 @@ class PlainCalls(AddressCalls):
         *,
         users: Iterable[str] | None = None,
         everybody: bool | None = None,
-    ) -> AddedPeople:
+    ) -> answers.AddedPeople:
         """Add many people to a public or private room. `POST /rooms/{room}/people`
 
         For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than
@@ -92,7 +42,7 @@ class PlainCalls(AddressCalls):
             f"/rooms/{_segment(room)}/people",
             body={"Users": _names(users), "Everybody": everybody},
         )
-        return AddedPeople.from_json(_answer)
+        return _answers.AddedPeople.from_json(_answer)
 
     async def add_person(self, room: str, user: str) -> None:
         """Add a colleague to a public room. `PUT /rooms/{room}/people/{user}`
@@ -140,13 +90,13 @@ class PlainCalls(AddressCalls):
             key=self._key(key),
         )
 
-    async def assistant_settings(self) -> AssistantSettings:
+    async def assistant_settings(self) -> answers.AssistantSettings:
         """Whether assistants can log in by OAuth. `GET /team/assistants`
 
         For administrators.
         """
         _answer = await self._call("GET", "/team/assistants")
-        return AssistantSettings.from_json(_answer)
+        return _answers.AssistantSettings.from_json(_answer)
 
     async def audit_limit(self) -> int | None:
         """How long the audit log keeps its records. `GET /team/audit-limit`
@@ -157,7 +107,7 @@ class PlainCalls(AddressCalls):
         _result: int | None = _answer["MaxDays"]
         return _result
 
-    async def availability(self, user: str) -> Availability:
+    async def availability(self, user: str) -> answers.Availability:
         """Whether a person's notifications are paused. `GET /users/{user}/availability`
 
         For every account that sees this person. It does not tell when the pause ends.
@@ -165,9 +115,9 @@ class PlainCalls(AddressCalls):
         - `user`: The account's name, in any case.
         """
         _answer = await self._call("GET", f"/users/{_segment(user)}/availability")
-        return Availability.from_json(_answer)
+        return _answers.Availability.from_json(_answer)
 
-    async def begin_mail_address(self, email: str, *, password: str | None = None) -> MyMail:
+    async def begin_mail_address(self, email: str, *, password: str | None = None) -> answers.MyMail:
         """Mail a link that confirms an address as yours. `POST /me/mail/address`
 
         It needs a login. The link lasts a day. Until it is used, your present address stays.
@@ -180,9 +130,9 @@ class PlainCalls(AddressCalls):
             body={"Email": email, "Password": password},
             idempotent=False,
         )
-        return MyMail.from_json(_answer)
+        return _answers.MyMail.from_json(_answer)
 
-    async def begin_totp(self, password: str, *, qr: bool | None = None) -> TotpSecret:
+    async def begin_totp(self, password: str, *, qr: bool | None = None) -> answers.TotpSecret:
         """Begin to set up an authenticator app. `POST /me/totp`
 
         It needs a login and the password, which counts for `--login-attempts`. Nothing changes until `PUT
@@ -192,9 +142,9 @@ class PlainCalls(AddressCalls):
         - `qr`: `true`: also the QR code of `URI`.
         """
         _answer = await self._call("POST", "/me/totp", query={"qr": qr}, body={"Password": password})
-        return TotpSecret.from_json(_answer)
+        return _answers.TotpSecret.from_json(_answer)
 
-    async def bot_status(self, name: str) -> BotStatus:
+    async def bot_status(self, name: str) -> answers.BotStatus:
         """Whether a bot is connected, what waits for it, and its refused calls. `GET /team/bots/{user}/status`
 
         For administrators.
@@ -202,15 +152,15 @@ class PlainCalls(AddressCalls):
         - `name`: The account's name, in any case.
         """
         _answer = await self._call("GET", f"/team/bots/{_segment(name)}/status")
-        return BotStatus.from_json(_answer)
+        return _answers.BotStatus.from_json(_answer)
 
-    async def bots(self) -> tuple[Bot, ...]:
+    async def bots(self) -> tuple[answers.Bot, ...]:
         """The bots in order of name, without their tokens. `GET /team/bots`
 
         For administrators.
         """
         _answer = await self._call("GET", "/team/bots")
-        return tuple([Bot.from_json(each) for each in _answer])
+        return tuple([_answers.Bot.from_json(each) for each in _answer])
 
     async def bucket(self) -> Mapping[str, Any]:
         """The state of the team's bucket for files. `GET /team/bucket`
@@ -221,21 +171,21 @@ class PlainCalls(AddressCalls):
         _result: Mapping[str, Any] = _answer
         return _result
 
-    async def call_credentials(self) -> CallCredentials:
+    async def call_credentials(self) -> answers.CallCredentials:
         """Get the STUN and TURN servers with credentials, to check them. `POST /team/calls/credentials`
 
         For administrators. Participants get theirs by the frame `CallJoined`.
         """
         _answer = await self._call("POST", "/team/calls/credentials")
-        return CallCredentials.from_json(_answer)
+        return _answers.CallCredentials.from_json(_answer)
 
-    async def call_settings(self) -> CallSettings:
+    async def call_settings(self) -> answers.CallSettings:
         """The team's settings for calls. `GET /team/calls`
 
         For administrators.
         """
         _answer = await self._call("GET", "/team/calls")
-        return CallSettings.from_json(_answer)
+        return _answers.CallSettings.from_json(_answer)
 
     async def certificates(self) -> Mapping[str, Any]:
         """The certificates of `--domain`. `GET /team/certificates`
@@ -354,7 +304,7 @@ class PlainCalls(AddressCalls):
         target: str | None = None,
         word: str | None = None,
         urgent_for: str | None = None,
-    ) -> Hook:
+    ) -> answers.Hook:
         """Create an incoming or outgoing hook. `POST /rooms/{room}/hooks`
 
         For accounts that may write in the room, but not with an API token. A hook ends with its room, its
@@ -377,7 +327,7 @@ class PlainCalls(AddressCalls):
             body={"Label": label, "Target": target, "Word": word, "UrgentFor": urgent_for},
             idempotent=False,
         )
-        return Hook.from_json(_answer)
+        return _answers.Hook.from_json(_answer)
 
     async def create_join_token(self, *, replace: int | None = None) -> Mapping[str, Any]:
         """A token with which a server joins. `POST /raft/join-tokens`
@@ -410,7 +360,7 @@ class PlainCalls(AddressCalls):
         *,
         address: str | None = None,
         expires_in: str | int | None = None,
-    ) -> ResetLink:
+    ) -> answers.ResetLink:
         """Create a password reset link. `POST /users/{user}/reset-link`
 
         For administrators. An API token may not do this. The link is shown only once, and begins as that of an
@@ -426,15 +376,15 @@ class PlainCalls(AddressCalls):
             f"/users/{_segment(user)}/reset-link",
             body={"Address": address, "ExpiresIn": expires_in},
         )
-        return ResetLink.from_json(_answer)
+        return _answers.ResetLink.from_json(_answer)
 
-    async def default_rooms(self) -> DefaultRooms:
+    async def default_rooms(self) -> answers.DefaultRooms:
         """The rooms in which new people start. `GET /team/default-rooms`
 
         For administrators. A room leaves the list when it becomes private or is removed for good.
         """
         _answer = await self._call("GET", "/team/default-rooms")
-        return DefaultRooms.from_json(_answer)
+        return _answers.DefaultRooms.from_json(_answer)
 
     async def delete(self, room: str, message_id: int) -> None:
         """Delete a message. `DELETE /rooms/{room}/messages/{id}`
@@ -540,10 +490,10 @@ class PlainCalls(AddressCalls):
         """
         await self._call("POST", f"/raft/{int(node_id)}/demote", query={"force": force}, idempotent=False, is_slow=True)
 
-    async def devices(self) -> tuple[Device, ...]:
+    async def devices(self) -> tuple[answers.Device, ...]:
         """The devices that get the account's pushes. `GET /me/devices`"""
         _answer = await self._call("GET", "/me/devices")
-        return tuple([Device.from_json(each) for each in _answer])
+        return tuple([_answers.Device.from_json(each) for each in _answer])
 
     async def disable_user(self, user: str) -> None:
         """Disable an account. `POST /users/{user}/disable`
@@ -595,29 +545,29 @@ class PlainCalls(AddressCalls):
         """
         await self._call("POST", f"/users/{_segment(user)}/enable")
 
-    async def factor_rule(self) -> FactorRule:
+    async def factor_rule(self) -> answers.FactorRule:
         """Of whom the team requires a second factor. `GET /team/factors`
 
         For administrators.
         """
         _answer = await self._call("GET", "/team/factors")
-        return FactorRule.from_json(_answer)
+        return _answers.FactorRule.from_json(_answer)
 
-    async def factors(self) -> Factors:
+    async def factors(self) -> answers.Factors:
         """Your second factors. `GET /me/factors`"""
         _answer = await self._call("GET", "/me/factors")
-        return Factors.from_json(_answer)
+        return _answers.Factors.from_json(_answer)
 
-    async def file_texts(self) -> FileTexts:
+    async def file_texts(self) -> answers.FileTexts:
         """How many files were read for search. `GET /team/file-texts`
 
         For administrators. A file counts once for each message that shows it. All numbers are 0 while
         `SearchInFiles` of `/team/settings` is off.
         """
         _answer = await self._call("GET", "/team/file-texts")
-        return FileTexts.from_json(_answer)
+        return _answers.FileTexts.from_json(_answer)
 
-    async def find_people(self, contains: str = '', limit: int = 100) -> tuple[Profile, ...]:
+    async def find_people(self, contains: str = '', limit: int = 100) -> tuple[answers.Profile, ...]:
         """Find people by a part of their name, display name or title. `GET /me/people`
 
         For every account. Disabled accounts are left out. External people find those in their rooms.
@@ -627,7 +577,7 @@ class PlainCalls(AddressCalls):
         - `limit`: How many at most. More than 1000 means 1000.
         """
         _answer = await self._call("GET", "/me/people", query={"contains": contains, "limit": limit})
-        return tuple([Profile.from_json(each) for each in _answer])
+        return tuple([_answers.Profile.from_json(each) for each in _answer])
 
     async def forgot_password(self, user: str) -> None:
         """Ask for a reset link by mail. `POST /login/forgot`
@@ -659,7 +609,7 @@ class PlainCalls(AddressCalls):
         """
         await self._call("DELETE", f"/rooms/{_segment(room)}/aliases/{_segment(title)}")
 
-    async def hand_over(self, user: str, to: str) -> Holdings:
+    async def hand_over(self, user: str, to: str) -> answers.Holdings:
         """Hand over what an account alone looks after. `POST /users/{user}/handover`
 
         For administrators. An API token may not do this. Call it before disabling the account, so that its hooks
@@ -672,7 +622,7 @@ class PlainCalls(AddressCalls):
         - `to`: The successor's name.
         """
         _answer = await self._call("POST", f"/users/{_segment(user)}/handover", body={"To": to})
-        return Holdings.from_json(_answer)
+        return _answers.Holdings.from_json(_answer)
 
     async def health(self) -> Mapping[str, Any]:
         """Whether the cluster is healthy, and what to do if not. `GET /team/health`
@@ -684,7 +634,7 @@ class PlainCalls(AddressCalls):
         _result: Mapping[str, Any] = _answer
         return _result
 
-    async def holdings(self, user: str, *, to: str | None = None) -> Holdings:
+    async def holdings(self, user: str, *, to: str | None = None) -> answers.Holdings:
         """What an account alone looks after: rooms, groups, hooks, reminders and open tasks. `GET
         /users/{user}/holdings`
 
@@ -695,15 +645,15 @@ class PlainCalls(AddressCalls):
         - `to`: A successor, to see who would get what.
         """
         _answer = await self._call("GET", f"/users/{_segment(user)}/holdings", query={"to": to})
-        return Holdings.from_json(_answer)
+        return _answers.Holdings.from_json(_answer)
 
-    async def hook_policy(self) -> HookPolicy:
+    async def hook_policy(self) -> answers.HookPolicy:
         """Whether outgoing hooks send, and where they may. `GET /hooks/outgoing`
 
         For administrators.
         """
         _answer = await self._call("GET", "/hooks/outgoing")
-        return HookPolicy.from_json(_answer)
+        return _answers.HookPolicy.from_json(_answer)
 
     async def inbox_count(self, *, collapse: bool | None = None) -> int:
         """How many messages of the inbox are unread. `GET /me/inbox/count`
@@ -716,7 +666,13 @@ class PlainCalls(AddressCalls):
         _result: int = _answer["Unread"]
         return _result
 
-    async def lines(self, room: str, *, limit: int | None = None, before: int | None = None) -> tuple[Line, ...]:
+    async def lines(
+        self,
+        room: str,
+        *,
+        limit: int | None = None,
+        before: int | None = None,
+    ) -> tuple[answers.Line, ...]:
         """Who entered or left a private room, and what was moved or merged. `GET /rooms/{room}/lines`
 
         A private or direct room gets a line whenever somebody can newly read it: as a member, by an outgoing
@@ -731,17 +687,17 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/lines", query={"limit": limit, "before": before})
-        return tuple([Line.from_json(each) for each in _answer])
+        return tuple([_answers.Line.from_json(each) for each in _answer])
 
-    async def link_preview_settings(self) -> LinkPreviewSettings:
+    async def link_preview_settings(self) -> answers.LinkPreviewSettings:
         """Whether links get previews, and which internal ones. `GET /team/link-previews`
 
         For administrators.
         """
         _answer = await self._call("GET", "/team/link-previews")
-        return LinkPreviewSettings.from_json(_answer)
+        return _answers.LinkPreviewSettings.from_json(_answer)
 
-    async def list_hooks(self, room: str) -> tuple[Hook, ...]:
+    async def list_hooks(self, room: str) -> tuple[answers.Hook, ...]:
         """A room's hooks, with their last deliveries or requests. `GET /rooms/{room}/hooks`
 
         For accounts that see the room, and for administrators who would if it were not in the trash.
@@ -749,9 +705,9 @@ class PlainCalls(AddressCalls):
         - `room`: Its name, or one of its `Aliases`.
         """
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/hooks")
-        return tuple([Hook.from_json(each) for each in _answer])
+        return tuple([_answers.Hook.from_json(each) for each in _answer])
 
-    async def mail_links(self, *, language: str | None = None, dry_run: bool | None = None) -> MailedLinks:
+    async def mail_links(self, *, language: str | None = None, dry_run: bool | None = None) -> answers.MailedLinks:
         """Mail a personal link to everybody who cannot log in yet. `POST /team/mail/links`
 
         For administrators. An API token may not do this. Each enabled account without a password or single
@@ -767,15 +723,15 @@ class PlainCalls(AddressCalls):
             body={"Language": language, "DryRun": dry_run},
             is_slow=True,
         )
-        return MailedLinks.from_json(_answer)
+        return _answers.MailedLinks.from_json(_answer)
 
-    async def mail_settings(self) -> MailSettings:
+    async def mail_settings(self) -> answers.MailSettings:
         """The mail server, and how sending goes. `GET /team/mail`
 
         For administrators.
         """
         _answer = await self._call("GET", "/team/mail")
-        return MailSettings.from_json(_answer)
+        return _answers.MailSettings.from_json(_answer)
 
     async def mark_all_read(self, *, up_to: int | None = None) -> None:
         """Mark everything as read, in all rooms and threads. `POST /me/read`
@@ -800,12 +756,12 @@ class PlainCalls(AddressCalls):
         room = await self.resolve_room(room)
         await self._call("PUT", f"/me/rooms/{_segment(room)}/done", body={"DoneID": done_id})
 
-    async def me(self) -> Account:
+    async def me(self) -> answers.Account:
         """The account and the session of the token. `GET /me`"""
         _answer = await self._call("GET", "/me")
-        return Account.from_json(_answer)
+        return _answers.Account.from_json(_answer)
 
-    async def member(self, room: str, user: str) -> RoomMember:
+    async def member(self, room: str, user: str) -> answers.RoomMember:
         """One member of a private room, or one owner of a public one. `GET /rooms/{room}/members/{user}`
 
         An account that is not in the room: 404 `not_a_member`.
@@ -814,17 +770,17 @@ class PlainCalls(AddressCalls):
         - `user`: The account's name, in any case.
         """
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/members/{_segment(user)}")
-        return RoomMember.from_json(_answer)
+        return _answers.RoomMember.from_json(_answer)
 
-    async def member_rights(self) -> MemberRights:
+    async def member_rights(self) -> answers.MemberRights:
         """What members may do. `GET /team/member-rights`
 
         For administrators. All switches are off at first.
         """
         _answer = await self._call("GET", "/team/member-rights")
-        return MemberRights.from_json(_answer)
+        return _answers.MemberRights.from_json(_answer)
 
-    async def members(self, room: str) -> tuple[RoomMember, ...]:
+    async def members(self, room: str) -> tuple[answers.RoomMember, ...]:
         """The members of a private room, or the owners of a public one. `GET /rooms/{room}/members`
 
         For its members and for administrators. For others there is no such room. Administrators can also do this
@@ -833,7 +789,7 @@ class PlainCalls(AddressCalls):
         - `room`: Its name, or one of its `Aliases`.
         """
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/members")
-        return tuple([RoomMember.from_json(each) for each in _answer])
+        return tuple([_answers.RoomMember.from_json(each) for each in _answer])
 
     async def merge_room(
         self,
@@ -842,7 +798,7 @@ class PlainCalls(AddressCalls):
         *,
         dry_run: bool | None = None,
         show_to_more: bool | None = None,
-    ) -> Merged:
+    ) -> answers.Merged:
         """Merge a room into another. `POST /rooms/{room}/merge`
 
         For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots
@@ -864,9 +820,9 @@ class PlainCalls(AddressCalls):
             body={"Into": into, "ShowToMore": show_to_more},
             idempotent=False,
         )
-        return Merged.from_json(_answer)
+        return _answers.Merged.from_json(_answer)
 
-    async def message(self, room: str, message_id: int) -> Message:
+    async def message(self, room: str, message_id: int) -> answers.Message:
         """One message. `GET /rooms/{room}/messages/{id}`
 
         `room` may be an address, such as `@bob` or `#general`.
@@ -876,7 +832,7 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/messages/{int(message_id)}")
-        return Message.from_json(_answer)
+        return _answers.Message.from_json(_answer)
 
     async def message_at(self, room: str, time: datetime) -> int | None:
         """The ID of a room's first message at or after a time. `GET /rooms/{room}/at`
@@ -893,7 +849,7 @@ class PlainCalls(AddressCalls):
         _result: int | None = _answer["ID"]
         return _result
 
-    async def missing(self, room: str, message_id: int) -> MissingPeople:
+    async def missing(self, room: str, message_id: int) -> answers.MissingPeople:
         """Who has not confirmed a message, or not voted in a poll. `GET /rooms/{room}/messages/{id}/missing`
 
         For the message's author, the room's owners and administrators. The people who are in the room now are
@@ -906,7 +862,7 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/messages/{int(message_id)}/missing")
-        return MissingPeople.from_json(_answer)
+        return _answers.MissingPeople.from_json(_answer)
 
     async def move(
         self,
@@ -916,7 +872,7 @@ class PlainCalls(AddressCalls):
         to_room: str | None = None,
         reply_to: int | None = None,
         show_to_more: bool | None = None,
-    ) -> MovedMessage:
+    ) -> answers.MovedMessage:
         """Move a message with its replies to another room or thread. `POST /rooms/{room}/messages/{id}/move`
 
         For its author, the room's owners and administrators, if they can read it and may write at the target. As
@@ -940,7 +896,7 @@ class PlainCalls(AddressCalls):
             f"/rooms/{_segment(room)}/messages/{int(message_id)}/move",
             body={"Room": to_room, "ReplyTo": reply_to, "ShowToMore": show_to_more},
         )
-        return MovedMessage.from_json(_answer)
+        return _answers.MovedMessage.from_json(_answer)
 
     async def move_out_of_bucket(self, *, force: bool | None = None) -> None:
         """Let all nodes keep all files again. `POST /team/bucket/move-out`
@@ -950,7 +906,7 @@ class PlainCalls(AddressCalls):
         """
         await self._call("POST", "/team/bucket/move-out", body={"Force": force})
 
-    async def moved(self, room: str, message_id: int) -> MovedMessage:
+    async def moved(self, room: str, message_id: int) -> answers.MovedMessage:
         """Where a moved message is now. `GET /rooms/{room}/messages/{id}/moved`
 
         404 if it was not moved, is gone, or is in a room that the caller cannot read.
@@ -962,20 +918,20 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/messages/{int(message_id)}/moved")
-        return MovedMessage.from_json(_answer)
+        return _answers.MovedMessage.from_json(_answer)
 
-    async def my_mail(self) -> MyMail:
+    async def my_mail(self) -> answers.MyMail:
         """Your mail address and settings. `GET /me/mail`"""
         _answer = await self._call("GET", "/me/mail")
-        return MyMail.from_json(_answer)
+        return _answers.MyMail.from_json(_answer)
 
-    async def my_rights(self) -> OwnRights:
+    async def my_rights(self) -> answers.OwnRights:
         """What the team's switches for members let the account do, and what it owns. `GET /me/rights`
 
         For external people and bots, all are off. Administrators may do all of it either way.
         """
         _answer = await self._call("GET", "/me/rights")
-        return OwnRights.from_json(_answer)
+        return _answers.OwnRights.from_json(_answer)
 
     async def node(self, node_id: int) -> Mapping[str, Any]:
         """One member. `GET /raft/{id}`
@@ -989,7 +945,7 @@ class PlainCalls(AddressCalls):
         _result: Mapping[str, Any] = _answer
         return _result
 
-    async def note(self, room: str) -> Note:
+    async def note(self, room: str) -> answers.Note:
         """The note of a room. `GET /rooms/{room}/note`
 
         `room` may be an address, such as `@bob` or `#general`.
@@ -998,7 +954,7 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/note")
-        return Note.from_json(_answer)
+        return _answers.Note.from_json(_answer)
 
     async def open_bot_home(self, bot: str) -> None:
         """Ask a bot for its home. `POST /me/bots/{user}/home`
@@ -1028,7 +984,7 @@ class PlainCalls(AddressCalls):
         """
         await self._call("PUT", "/me/section-order", body={"Sections": section_ids})
 
-    async def own_lines(self, *, limit: int | None = None, before: int | None = None) -> tuple[Line, ...]:
+    async def own_lines(self, *, limit: int | None = None, before: int | None = None) -> tuple[answers.Line, ...]:
         """Who has had a way into one's own account, or has entered one's private rooms as an administrator. `GET
         /me/lines`
 
@@ -1038,7 +994,7 @@ class PlainCalls(AddressCalls):
         - `before`: Only lines with a lower ID. An answer has all those of its last ID, even beyond `limit`.
         """
         _answer = await self._call("GET", "/me/lines", query={"limit": limit, "before": before})
-        return tuple([Line.from_json(each) for each in _answer])
+        return tuple([_answers.Line.from_json(each) for each in _answer])
 
     async def pictures(self, *, limits: bool | None = None) -> Mapping[str, Any]:
         """The hashes of the logo and of all avatars. `GET /team/pictures`
@@ -1051,7 +1007,7 @@ class PlainCalls(AddressCalls):
         _result: Mapping[str, Any] = _answer
         return _result
 
-    async def pins(self, room: str) -> tuple[Message, ...]:
+    async def pins(self, room: str) -> tuple[answers.Message, ...]:
         """The pinned messages of a room, oldest first. `GET /rooms/{room}/pins`
 
         `room` may be an address, such as `@bob` or `#general`.
@@ -1060,7 +1016,7 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/pins")
-        return tuple([Message.from_json(each) for each in _answer])
+        return tuple([_answers.Message.from_json(each) for each in _answer])
 
     async def post_ephemeral(self, room: str, user: str, text: str, *, thread: int | None = None) -> None:
         """Show a message to one person. `POST /rooms/{room}/ephemeral`
@@ -1082,10 +1038,10 @@ class PlainCalls(AddressCalls):
             idempotent=False,
         )
 
-    async def profile(self) -> Profile:
+    async def profile(self) -> answers.Profile:
         """The account's profile. `GET /me/profile`"""
         _answer = await self._call("GET", "/me/profile")
-        return Profile.from_json(_answer)
+        return _answers.Profile.from_json(_answer)
 
     async def promote_node(self, node_id: int) -> None:
         """A learner becomes a voter. `POST /raft/{id}/promote`
@@ -1096,13 +1052,13 @@ class PlainCalls(AddressCalls):
         """
         await self._call("POST", f"/raft/{int(node_id)}/promote", idempotent=False, is_slow=True)
 
-    async def push_settings(self) -> PushSettings:
+    async def push_settings(self) -> answers.PushSettings:
         """The key with which a browser subscribes to pushes. `GET /team/push`
 
         For accounts. Only administrators get `Contact`, `Allowed` and `Services`.
         """
         _answer = await self._call("GET", "/team/push")
-        return PushSettings.from_json(_answer)
+        return _answers.PushSettings.from_json(_answer)
 
     async def remind_missing(self, room: str, message_id: int) -> int:
         """Remind those who have not confirmed a message, or not voted in a poll. `POST
@@ -1165,13 +1121,13 @@ class PlainCalls(AddressCalls):
         room = await self.resolve_room(room)
         await self._call("DELETE", f"/rooms/{_segment(room)}/messages/{int(message_id)}/link-preview")
 
-    async def remove_mail_address(self) -> MyMail:
+    async def remove_mail_address(self) -> answers.MyMail:
         """Remove your confirmed address, and so get no mail at all. `DELETE /me/mail/address`
 
         It needs a login. The address is told.
         """
         _answer = await self._call("DELETE", "/me/mail/address")
-        return MyMail.from_json(_answer)
+        return _answers.MyMail.from_json(_answer)
 
     async def remove_mail_server(self) -> None:
         """Remove the mail server, with its password and the mails that wait. `DELETE /team/mail`
@@ -1265,7 +1221,7 @@ class PlainCalls(AddressCalls):
         """
         await self._call("POST", f"/users/{_segment(user)}/rename", body={"Name": name})
 
-    async def renew_bot_tokens(self, name: str) -> Bot:
+    async def renew_bot_tokens(self, name: str) -> answers.Bot:
         """Replace both tokens of a bot, and its signing secret if it has one. `POST /team/bots/{user}/tokens`
 
         For administrators. An API token may not do this. The tokens are shown only once, and do not expire. The
@@ -1274,7 +1230,7 @@ class PlainCalls(AddressCalls):
         - `name`: The account's name, in any case.
         """
         _answer = await self._call("POST", f"/team/bots/{_segment(name)}/tokens", idempotent=False)
-        return Bot.from_json(_answer)
+        return _answers.Bot.from_json(_answer)
 
     async def replace_certificates(self, *, revoke: bool | None = None) -> None:
         """Replace all certificates and their keys, now. `POST /team/certificates/replace`
@@ -1299,7 +1255,7 @@ class PlainCalls(AddressCalls):
         _answer = await self._call("POST", "/me/recovery-codes", body={"Password": password})
         return tuple(_answer["RecoveryCodes"])
 
-    async def require_factor(self, required: Literal["administrators", "everybody", "nobody"]) -> FactorRule:
+    async def require_factor(self, required: Literal["administrators", "everybody", "nobody"]) -> answers.FactorRule:
         """Require a second factor of administrators, of everybody, or of nobody. `PUT /team/factors`
 
         For administrators. An API token may not do this. It holds at once: until such an account has a factor,
@@ -1309,7 +1265,7 @@ class PlainCalls(AddressCalls):
         - `required`: Who needs a second factor beside a password.
         """
         _answer = await self._call("PUT", "/team/factors", body={"Required": required})
-        return FactorRule.from_json(_answer)
+        return _answers.FactorRule.from_json(_answer)
 
     async def restore_room(self, room: str) -> None:
         """Restore a room from the trash. `POST /rooms/{room}/restore`
@@ -1350,7 +1306,7 @@ class PlainCalls(AddressCalls):
         """
         await self._call("DELETE", f"/invites/{int(invite_id)}")
 
-    async def room_reminders(self, room: str) -> list[RoomReminder]:
+    async def room_reminders(self, room: str) -> list[answers.RoomReminder]:
         """The reminders that a room will get. `GET /rooms/{room}/reminders`
 
         For accounts that may read the room, except external people. A reminder is left out while whoever set it
@@ -1362,15 +1318,15 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/reminders")
-        return [RoomReminder.from_json(each) for each in _answer]
+        return [_answers.RoomReminder.from_json(each) for each in _answer]
 
-    async def room_settings(self, room: str) -> RoomSettings:
+    async def room_settings(self, room: str) -> answers.RoomSettings:
         """A room's settings, such as its title. `GET /rooms/{room}/settings`
 
         - `room`: Its name, or one of its `Aliases`.
         """
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/settings")
-        return RoomSettings.from_json({"RoomName": room} | _answer)
+        return _answers.RoomSettings.from_json({"RoomName": room} | _answer)
 
     async def run_command(
         self,
@@ -1435,13 +1391,13 @@ class PlainCalls(AddressCalls):
         _answer = await self._call("GET", f"/me/saved/{_segment(room)}")
         return tuple(_answer)
 
-    async def sections(self) -> tuple[Section, ...]:
+    async def sections(self) -> tuple[answers.Section, ...]:
         """The sections into which the account has sorted its rooms. `GET /me/sections`
 
         `Section` in `PUT /me/rooms/{room}` creates one. It stays until it is removed, also without rooms.
         """
         _answer = await self._call("GET", "/me/sections")
-        return tuple([Section.from_json(each) for each in _answer])
+        return tuple([_answers.Section.from_json(each) for each in _answer])
 
     async def set_active(self, active: bool) -> None:
         """Report whether the person is active in this tab. `PUT /me/activity`
@@ -1451,7 +1407,7 @@ class PlainCalls(AddressCalls):
         """
         await self._call("PUT", "/me/activity", body={"Active": active})
 
-    async def set_assistant_settings(self, oauth: bool) -> AssistantSettings:
+    async def set_assistant_settings(self, oauth: bool) -> answers.AssistantSettings:
         """Turn OAuth for assistants on or off. `PUT /team/assistants`
 
         For administrators. While it is on, `/.well-known/oauth-authorization-server` lists OAuth's endpoints.
@@ -1460,7 +1416,7 @@ class PlainCalls(AddressCalls):
         - `oauth`: Whether assistants can log in by OAuth.
         """
         _answer = await self._call("PUT", "/team/assistants", body={"OAuth": oauth})
-        return AssistantSettings.from_json(_answer)
+        return _answers.AssistantSettings.from_json(_answer)
 
     async def set_audit_limit(self, max_days: int | None) -> None:
         """Set how long the audit log keeps its records. `PUT /team/audit-limit`
@@ -1481,7 +1437,7 @@ class PlainCalls(AddressCalls):
         relay_only: bool | None = None,
         username: str | None = None,
         password: str | None = None,
-    ) -> CallSettings:
+    ) -> answers.CallSettings:
         """Choose the team's meeting service, or set up built-in calls. `PUT /team/calls`
 
         For administrators. What is left out stays as it is. The service must open a meeting for any new name, as
@@ -1511,9 +1467,9 @@ class PlainCalls(AddressCalls):
                 "Password": password,
             },
         )
-        return CallSettings.from_json(_answer)
+        return _answers.CallSettings.from_json(_answer)
 
-    async def set_default_rooms(self, rooms: Iterable[str] | None) -> DefaultRooms:
+    async def set_default_rooms(self, rooms: Iterable[str] | None) -> answers.DefaultRooms:
         """Choose the rooms in which new people start. `PUT /team/default-rooms`
 
         For administrators. It applies to accounts that are created afterwards, and to external people who become
@@ -1522,7 +1478,7 @@ class PlainCalls(AddressCalls):
         - `rooms`: Public rooms. `null`: new people start in all public rooms. An empty list: in none.
         """
         _answer = await self._call("PUT", "/team/default-rooms", body={"Rooms": _null_if_none(_names(rooms))})
-        return DefaultRooms.from_json(_answer)
+        return _answers.DefaultRooms.from_json(_answer)
 
     async def set_hook_policy(
         self,
@@ -1531,7 +1487,7 @@ class PlainCalls(AddressCalls):
         allowed: Iterable[str] | None = None,
         allow: Iterable[str] | None = None,
         deny: Iterable[str] | None = None,
-    ) -> HookPolicy:
+    ) -> answers.HookPolicy:
         """Change the allow list, or turn outgoing hooks on or off. `PUT /hooks/outgoing`
 
         For administrators. Fields that are left out keep their values.
@@ -1547,7 +1503,7 @@ class PlainCalls(AddressCalls):
             "/hooks/outgoing",
             body={"Enabled": enabled, "Allowed": _names(allowed), "Allow": _names(allow), "Deny": _names(deny)},
         )
-        return HookPolicy.from_json(_answer)
+        return _answers.HookPolicy.from_json(_answer)
 
     async def set_hook_urgency(self, room: str, hook_id: int, *, urgent_for: str) -> None:
         """Choose the group that an incoming hook's critical alerts ring. `PUT /rooms/{room}/hooks/{id}/urgent`
@@ -1560,7 +1516,7 @@ class PlainCalls(AddressCalls):
         """
         await self._call("PUT", f"/rooms/{_segment(room)}/hooks/{int(hook_id)}/urgent", body={"UrgentFor": urgent_for})
 
-    async def set_keep_on_devices(self, keep: bool) -> TeamProfile:
+    async def set_keep_on_devices(self, keep: bool) -> answers.TeamProfile:
         """Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
 
         For administrators. It sets one field of `PUT /team/settings`, and answers with the team's profile.
@@ -1568,7 +1524,7 @@ class PlainCalls(AddressCalls):
         - `keep`: The web client may keep recent messages on people's devices. At first `true`.
         """
         _answer = await self._call("PUT", "/team/devices", body={"KeepOnDevices": keep})
-        return TeamProfile.from_json(_answer)
+        return _answers.TeamProfile.from_json(_answer)
 
     async def set_link_preview_settings(
         self,
@@ -1577,7 +1533,7 @@ class PlainCalls(AddressCalls):
         allowed: Iterable[str] | None = None,
         allow: Iterable[str] | None = None,
         deny: Iterable[str] | None = None,
-    ) -> LinkPreviewSettings:
+    ) -> answers.LinkPreviewSettings:
         """Turn previews of links on or off, or allow internal sites. `PUT /team/link-previews`
 
         For administrators. Fields that are left out keep their values. Messages keep their previews, but those
@@ -1595,7 +1551,7 @@ class PlainCalls(AddressCalls):
             "/team/link-previews",
             body={"On": on, "Allowed": _names(allowed), "Allow": _names(allow), "Deny": _names(deny)},
         )
-        return LinkPreviewSettings.from_json(_answer)
+        return _answers.LinkPreviewSettings.from_json(_answer)
 
     async def set_mail_settings(
         self,
@@ -1607,7 +1563,7 @@ class PlainCalls(AddressCalls):
         on: bool | None = None,
         texts: bool | None = None,
         per_minute: int | None = None,
-    ) -> MailSettings:
+    ) -> answers.MailSettings:
         """Set the mail server, or change how it is used. `PUT /team/mail`
 
         For administrators. An API token may not do this, because the mail server sees reset links. The first
@@ -1638,9 +1594,14 @@ class PlainCalls(AddressCalls):
                 "PerMinute": per_minute,
             },
         )
-        return MailSettings.from_json(_answer)
+        return _answers.MailSettings.from_json(_answer)
 
-    async def set_member_rights(self, *, invites: bool | None = None, emoji: bool | None = None) -> MemberRights:
+    async def set_member_rights(
+        self,
+        *,
+        invites: bool | None = None,
+        emoji: bool | None = None,
+    ) -> answers.MemberRights:
         """Let members invite people or add emoji. `PUT /team/member-rights`
 
         For administrators. Fields that are left out keep their values. An API token may not turn on `Invites`,
@@ -1649,15 +1610,15 @@ class PlainCalls(AddressCalls):
         - `invites`: `false` also revokes all invites of members.
         """
         _answer = await self._call("PUT", "/team/member-rights", body={"Invites": invites, "Emoji": emoji})
-        return MemberRights.from_json(_answer)
+        return _answers.MemberRights.from_json(_answer)
 
-    async def set_my_mail(self, missed: bool) -> MyMail:
+    async def set_my_mail(self, missed: bool) -> answers.MyMail:
         """Turn mails about what you missed on or off. `PUT /me/mail`
 
         - `missed`: Mentions and direct messages that stay unread are mailed.
         """
         _answer = await self._call("PUT", "/me/mail", body={"Missed": missed})
-        return MyMail.from_json(_answer)
+        return _answers.MyMail.from_json(_answer)
 
     async def set_my_room(
         self,
@@ -1669,7 +1630,7 @@ class PlainCalls(AddressCalls):
         notify: Literal["all", "mentions", "nothing"] | None = None,
         read_id: int | None = None,
         section: str | None = None,
-    ) -> MyRoom:
+    ) -> events.MyRoom:
         """Join, leave, star or mute a room, move it to a section, or mark it as read. `PUT /me/rooms/{room}`
 
         Fields that are left out keep their values. A `ReadID` above the room's `LastID` means `LastID`. Requests
@@ -1695,9 +1656,16 @@ class PlainCalls(AddressCalls):
             query={"back": back},
             body={"Joined": joined, "Starred": starred, "Notify": notify, "ReadID": read_id, "Section": section},
         )
-        return MyRoom.from_json(_answer)
+        return _events.MyRoom.from_json(_answer)
 
-    async def set_note(self, room: str, text: str, *, base: str | None = None, overwrite: bool | None = None) -> Note:
+    async def set_note(
+        self,
+        room: str,
+        text: str,
+        *,
+        base: str | None = None,
+        overwrite: bool | None = None,
+    ) -> answers.Note:
         """Write, change or remove the note of a room. `PUT /rooms/{room}/note`
 
         For every account that may begin a message there. Changes to different lines are merged, and lines that
@@ -1719,7 +1687,7 @@ class PlainCalls(AddressCalls):
             f"/rooms/{_segment(room)}/note",
             body={"Text": text, "Base": base, "Overwrite": overwrite},
         )
-        return Note.from_json(_answer)
+        return _answers.Note.from_json(_answer)
 
     async def set_password(self, user: str, password: str) -> None:
         """Set the password of an account. `PUT /users/{user}/password`
@@ -1739,7 +1707,7 @@ class PlainCalls(AddressCalls):
         on: bool | None = None,
         contact: str | None = None,
         allowed: Iterable[str] | None = None,
-    ) -> PushSettings:
+    ) -> answers.PushSettings:
         """Turn pushes on or off, or set their contact and the allowed services. `PUT /team/push`
 
         For administrators. Fields that are left out keep their values.
@@ -1750,7 +1718,7 @@ class PlainCalls(AddressCalls):
         of Apple, Google, Microsoft and Mozilla.
         """
         _answer = await self._call("PUT", "/team/push", body={"On": on, "Contact": contact, "Allowed": _names(allowed)})
-        return PushSettings.from_json(_answer)
+        return _answers.PushSettings.from_json(_answer)
 
     async def set_room_settings(
         self,
@@ -1760,7 +1728,7 @@ class PlainCalls(AddressCalls):
         archived: bool | None = None,
         announcements: bool | None = None,
         task_per_thread: bool | None = None,
-    ) -> RoomSettings:
+    ) -> answers.RoomSettings:
         """Change a room's settings: give it a title, archive it, or keep it for announcements. `PUT
         /rooms/{room}/settings`
 
@@ -1788,7 +1756,7 @@ class PlainCalls(AddressCalls):
                 "TaskPerThread": task_per_thread,
             },
         )
-        return RoomSettings.from_json({"RoomName": room} | _answer)
+        return _answers.RoomSettings.from_json({"RoomName": room} | _answer)
 
     async def set_settings(
         self,
@@ -1805,7 +1773,7 @@ class PlainCalls(AddressCalls):
         language: str | None = None,
         browser_language: str | None = None,
         urgent_from: Literal["everybody", "nobody", "people"] | None = None,
-    ) -> Settings:
+    ) -> answers.Settings:
         """Change the account's settings. `PUT /me/settings`
 
         Fields that are left out keep their values. Other accounts see only the time zone.
@@ -1849,7 +1817,7 @@ class PlainCalls(AddressCalls):
                 "UrgentFrom": urgent_from,
             },
         )
-        return Settings.from_json(_answer)
+        return _answers.Settings.from_json(_answer)
 
     async def set_task(
         self,
@@ -1859,7 +1827,7 @@ class PlainCalls(AddressCalls):
         state: Literal["done", "open"] | None = None,
         assignee: str | None = None,
         replaces: str | None = None,
-    ) -> Task:
+    ) -> answers.Task:
         """Make a message a task, or change its task. `PUT /rooms/{room}/messages/{id}/task`
 
         For a message that is no reply, and for every account that may post in the room. What is left out stays. A
@@ -1880,14 +1848,14 @@ class PlainCalls(AddressCalls):
             f"/rooms/{_segment(room)}/messages/{int(message_id)}/task",
             body={"State": state, "Assignee": _null_if_empty(assignee), "Replaces": replaces},
         )
-        return Task.from_json(_answer)
+        return _answers.Task.from_json(_answer)
 
     async def set_team_settings(
         self,
         *,
         keep_on_devices: bool | None = None,
         search_in_files: bool | None = None,
-    ) -> TeamSettings:
+    ) -> answers.TeamSettings:
         """Change the team's settings. `PUT /team/settings`
 
         For administrators. Fields that are left out keep their values.
@@ -1901,7 +1869,7 @@ class PlainCalls(AddressCalls):
             "/team/settings",
             body={"KeepOnDevices": keep_on_devices, "SearchInFiles": search_in_files},
         )
-        return TeamSettings.from_json(_answer)
+        return _answers.TeamSettings.from_json(_answer)
 
     async def set_thread(
         self,
@@ -1911,7 +1879,7 @@ class PlainCalls(AddressCalls):
         back: bool | None = None,
         following: bool | None = None,
         read_id: int | None = None,
-    ) -> MyThread:
+    ) -> answers.MyThread:
         """Follow a thread, leave it, or mark its replies as read or unread. `PUT /me/threads/{room}/{id}`
 
         `id` is any message of the thread. Fields that are left out keep their values. An account follows a thread
@@ -1933,7 +1901,7 @@ class PlainCalls(AddressCalls):
             query={"back": back},
             body={"Following": following, "ReadID": read_id},
         )
-        return MyThread.from_json(_answer)
+        return _answers.MyThread.from_json(_answer)
 
     async def set_time_back(self) -> None:
         """Set the chat's time back to that of the servers' clocks. `POST /team/time/set-back`
@@ -1963,15 +1931,15 @@ class PlainCalls(AddressCalls):
         """
         await self._call("PUT", "/me/writing", body={"Marks": marks})
 
-    async def settings(self) -> Settings:
+    async def settings(self) -> answers.Settings:
         """The account's settings. `GET /me/settings`
 
         `Keywords` and each field after it is left out while it has its default, unless that is `true`.
         """
         _answer = await self._call("GET", "/me/settings")
-        return Settings.from_json(_answer)
+        return _answers.Settings.from_json(_answer)
 
-    async def sole_rooms(self, user: str) -> tuple[SoleRoom, ...]:
+    async def sole_rooms(self, user: str) -> tuple[answers.SoleRoom, ...]:
         """The private rooms whose only member is this account. `GET /users/{user}/sole-rooms`
 
         For administrators. Deleting the account removes them with their messages, also from the trash.
@@ -1979,7 +1947,7 @@ class PlainCalls(AddressCalls):
         - `user`: The account's name, in any case.
         """
         _answer = await self._call("GET", f"/users/{_segment(user)}/sole-rooms")
-        return tuple([SoleRoom.from_json(each) for each in _answer])
+        return tuple([_answers.SoleRoom.from_json(each) for each in _answer])
 
     async def start_answer(
         self,
@@ -2063,31 +2031,31 @@ class PlainCalls(AddressCalls):
         """
         await self._call("POST", f"/users/{_segment(user)}/hooks/{int(hook_id)}/take-over")
 
-    async def team_profile(self) -> TeamProfile:
+    async def team_profile(self) -> answers.TeamProfile:
         """The team's name and logo, and whether it is closed. `GET /team/profile`
 
         Also for guests with `--auth required`: the login page shows them.
         """
         _answer = await self._call("GET", "/team/profile")
-        return TeamProfile.from_json(_answer)
+        return _answers.TeamProfile.from_json(_answer)
 
-    async def team_rooms(self) -> tuple[TeamRoom, ...]:
+    async def team_rooms(self) -> tuple[answers.TeamRoom, ...]:
         """All rooms, with their owners and figures. `GET /team/rooms`
 
         For administrators. Private rooms are included. Direct rooms and the trash are not.
         """
         _answer = await self._call("GET", "/team/rooms")
-        return tuple([TeamRoom.from_json(each) for each in _answer])
+        return tuple([_answers.TeamRoom.from_json(each) for each in _answer])
 
-    async def team_settings(self) -> TeamSettings:
+    async def team_settings(self) -> answers.TeamSettings:
         """The team's settings. `GET /team/settings`
 
         For administrators. `GET /team/profile` shows some of them to everybody.
         """
         _answer = await self._call("GET", "/team/settings")
-        return TeamSettings.from_json(_answer)
+        return _answers.TeamSettings.from_json(_answer)
 
-    async def test_device(self, device_id: int) -> PushAnswer:
+    async def test_device(self, device_id: int) -> answers.PushAnswer:
         """Push a test to a device, and tell what its service answered. `POST /me/devices/{id}/test`
 
         At most once in 2 s, also in quiet hours. 404 and 410 remove the device.
@@ -2095,7 +2063,7 @@ class PlainCalls(AddressCalls):
         - `device_id`: The device's ID.
         """
         _answer = await self._call("POST", f"/me/devices/{int(device_id)}/test", is_slow=True)
-        return PushAnswer.from_json(_answer)
+        return _answers.PushAnswer.from_json(_answer)
 
     async def test_mail(self, to: str | None = None) -> str:
         """Send a test mail, and wait for the mail server's answer. `POST /team/mail/test`
@@ -2196,7 +2164,7 @@ class PlainCalls(AddressCalls):
         room = await self.resolve_room(room)
         await self._call("DELETE", f"/me/saved/{_segment(room)}/{int(message_id)}")
 
-    async def urgent_addressees(self, room: str, message_id: int) -> tuple[UrgentAddressee, ...]:
+    async def urgent_addressees(self, room: str, message_id: int) -> tuple[answers.UrgentAddressee, ...]:
         """Who has seen an urgent message. `GET /rooms/{room}/messages/{id}/urgent`
 
         For its writer. A hook's message: for all who read the room, except external people. The list is empty if
@@ -2209,16 +2177,16 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/messages/{int(message_id)}/urgent")
-        return tuple([UrgentAddressee.from_json(each) for each in _answer])
+        return tuple([_answers.UrgentAddressee.from_json(each) for each in _answer])
 
-    async def usage(self) -> tuple[MonthOfUse, ...]:
+    async def usage(self) -> tuple[answers.MonthOfUse, ...]:
         """Active people and messages by month. `GET /team/usage`
 
         For administrators. Counting begins with version 0.7.0. A month's messages are counted from the moment at
         which the first person is active in it.
         """
         _answer = await self._call("GET", "/team/usage")
-        return tuple([MonthOfUse.from_json(each) for each in _answer])
+        return tuple([_answers.MonthOfUse.from_json(each) for each in _answer])
 
     async def use_shortcut(
         self,
@@ -2250,7 +2218,7 @@ class PlainCalls(AddressCalls):
             idempotent=False,
         )
 
-    async def user(self, user: str) -> Account:
+    async def user(self, user: str) -> answers.Account:
         """One account. `GET /users/{user}`
 
         For administrators.
@@ -2258,9 +2226,9 @@ class PlainCalls(AddressCalls):
         - `user`: The account's name, in any case.
         """
         _answer = await self._call("GET", f"/users/{_segment(user)}")
-        return Account.from_json(_answer)
+        return _answers.Account.from_json(_answer)
 
-    async def user_hooks(self, user: str) -> tuple[UserHook, ...]:
+    async def user_hooks(self, user: str) -> tuple[answers.UserHook, ...]:
         """The hooks of an account, in all rooms. `GET /users/{user}/hooks`
 
         For administrators. They are suspended while the account is disabled, and end when it is deleted.
@@ -2268,7 +2236,7 @@ class PlainCalls(AddressCalls):
         - `user`: The account's name, in any case.
         """
         _answer = await self._call("GET", f"/users/{_segment(user)}/hooks")
-        return tuple([UserHook.from_json(each) for each in _answer])
+        return tuple([_answers.UserHook.from_json(each) for each in _answer])
 
     async def writing_marks(self) -> str:
         """Which marks the account types in the web client. `GET /me/writing`"""

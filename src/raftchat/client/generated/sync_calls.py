@@ -10,56 +10,7 @@ from datetime import datetime
 from typing import (Any, Literal)
 from raftchat.client.generated.calls import PlainCalls
 from raftchat.client.loop_thread import LoopThread
-from raftchat.client.events import MyRoom
-from raftchat.client.generated.answers import (
-    Account,
-    AddedPeople,
-    AssistantSettings,
-    Availability,
-    Bot,
-    BotStatus,
-    CallCredentials,
-    CallSettings,
-    DefaultRooms,
-    Device,
-    FactorRule,
-    Factors,
-    FileTexts,
-    Holdings,
-    Hook,
-    HookPolicy,
-    Line,
-    LinkPreviewSettings,
-    MailSettings,
-    MailedLinks,
-    MemberRights,
-    Merged,
-    Message,
-    MissingPeople,
-    MonthOfUse,
-    MovedMessage,
-    MyMail,
-    MyThread,
-    Note,
-    OwnRights,
-    Profile,
-    PushAnswer,
-    PushSettings,
-    ResetLink,
-    RoomMember,
-    RoomReminder,
-    RoomSettings,
-    Section,
-    Settings,
-    SoleRoom,
-    Task,
-    TeamProfile,
-    TeamRoom,
-    TeamSettings,
-    TotpSecret,
-    UrgentAddressee,
-    UserHook,
-)
+from raftchat.client.lazy import (answers, events)
 
 
 class SyncPlainCalls:
@@ -72,7 +23,7 @@ class SyncPlainCalls:
         *,
         users: Iterable[str] | None = None,
         everybody: bool | None = None,
-    ) -> AddedPeople:
+    ) -> answers.AddedPeople:
         """Add many people to a public or private room. `POST /rooms/{room}/people`
 
         For owners of the room and for administrators. If one of the people cannot be added, nobody is. More than
@@ -133,7 +84,7 @@ class SyncPlainCalls:
             key=key,
         ))
 
-    def assistant_settings(self) -> AssistantSettings:
+    def assistant_settings(self) -> answers.AssistantSettings:
         """Whether assistants can log in by OAuth. `GET /team/assistants`
 
         For administrators.
@@ -147,7 +98,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.audit_limit())
 
-    def availability(self, user: str) -> Availability:
+    def availability(self, user: str) -> answers.Availability:
         """Whether a person's notifications are paused. `GET /users/{user}/availability`
 
         For every account that sees this person. It does not tell when the pause ends.
@@ -156,7 +107,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.availability(user=user))
 
-    def begin_mail_address(self, email: str, *, password: str | None = None) -> MyMail:
+    def begin_mail_address(self, email: str, *, password: str | None = None) -> answers.MyMail:
         """Mail a link that confirms an address as yours. `POST /me/mail/address`
 
         It needs a login. The link lasts a day. Until it is used, your present address stays.
@@ -165,7 +116,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.begin_mail_address(email=email, password=password))
 
-    def begin_totp(self, password: str, *, qr: bool | None = None) -> TotpSecret:
+    def begin_totp(self, password: str, *, qr: bool | None = None) -> answers.TotpSecret:
         """Begin to set up an authenticator app. `POST /me/totp`
 
         It needs a login and the password, which counts for `--login-attempts`. Nothing changes until `PUT
@@ -176,7 +127,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.begin_totp(password=password, qr=qr))
 
-    def bot_status(self, name: str) -> BotStatus:
+    def bot_status(self, name: str) -> answers.BotStatus:
         """Whether a bot is connected, what waits for it, and its refused calls. `GET /team/bots/{user}/status`
 
         For administrators.
@@ -185,7 +136,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.bot_status(name=name))
 
-    def bots(self) -> tuple[Bot, ...]:
+    def bots(self) -> tuple[answers.Bot, ...]:
         """The bots in order of name, without their tokens. `GET /team/bots`
 
         For administrators.
@@ -199,14 +150,14 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.bucket())
 
-    def call_credentials(self) -> CallCredentials:
+    def call_credentials(self) -> answers.CallCredentials:
         """Get the STUN and TURN servers with credentials, to check them. `POST /team/calls/credentials`
 
         For administrators. Participants get theirs by the frame `CallJoined`.
         """
         return self._loop.run(lambda: self._client.call_credentials())
 
-    def call_settings(self) -> CallSettings:
+    def call_settings(self) -> answers.CallSettings:
         """The team's settings for calls. `GET /team/calls`
 
         For administrators.
@@ -317,7 +268,7 @@ class SyncPlainCalls:
         target: str | None = None,
         word: str | None = None,
         urgent_for: str | None = None,
-    ) -> Hook:
+    ) -> answers.Hook:
         """Create an incoming or outgoing hook. `POST /rooms/{room}/hooks`
 
         For accounts that may write in the room, but not with an API token. A hook ends with its room, its
@@ -369,7 +320,7 @@ class SyncPlainCalls:
         *,
         address: str | None = None,
         expires_in: str | int | None = None,
-    ) -> ResetLink:
+    ) -> answers.ResetLink:
         """Create a password reset link. `POST /users/{user}/reset-link`
 
         For administrators. An API token may not do this. The link is shown only once, and begins as that of an
@@ -382,7 +333,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.create_reset_link(user=user, address=address, expires_in=expires_in))
 
-    def default_rooms(self) -> DefaultRooms:
+    def default_rooms(self) -> answers.DefaultRooms:
         """The rooms in which new people start. `GET /team/default-rooms`
 
         For administrators. A room leaves the list when it becomes private or is removed for good.
@@ -490,7 +441,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.demote_node(node_id=node_id, force=force))
 
-    def devices(self) -> tuple[Device, ...]:
+    def devices(self) -> tuple[answers.Device, ...]:
         """The devices that get the account's pushes. `GET /me/devices`"""
         return self._loop.run(lambda: self._client.devices())
 
@@ -542,18 +493,18 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.enable_user(user=user))
 
-    def factor_rule(self) -> FactorRule:
+    def factor_rule(self) -> answers.FactorRule:
         """Of whom the team requires a second factor. `GET /team/factors`
 
         For administrators.
         """
         return self._loop.run(lambda: self._client.factor_rule())
 
-    def factors(self) -> Factors:
+    def factors(self) -> answers.Factors:
         """Your second factors. `GET /me/factors`"""
         return self._loop.run(lambda: self._client.factors())
 
-    def file_texts(self) -> FileTexts:
+    def file_texts(self) -> answers.FileTexts:
         """How many files were read for search. `GET /team/file-texts`
 
         For administrators. A file counts once for each message that shows it. All numbers are 0 while
@@ -561,7 +512,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.file_texts())
 
-    def find_people(self, contains: str = '', limit: int = 100) -> tuple[Profile, ...]:
+    def find_people(self, contains: str = '', limit: int = 100) -> tuple[answers.Profile, ...]:
         """Find people by a part of their name, display name or title. `GET /me/people`
 
         For every account. Disabled accounts are left out. External people find those in their rooms.
@@ -601,7 +552,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.free_title(room=room, title=title))
 
-    def hand_over(self, user: str, to: str) -> Holdings:
+    def hand_over(self, user: str, to: str) -> answers.Holdings:
         """Hand over what an account alone looks after. `POST /users/{user}/handover`
 
         For administrators. An API token may not do this. Call it before disabling the account, so that its hooks
@@ -623,7 +574,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.health())
 
-    def holdings(self, user: str, *, to: str | None = None) -> Holdings:
+    def holdings(self, user: str, *, to: str | None = None) -> answers.Holdings:
         """What an account alone looks after: rooms, groups, hooks, reminders and open tasks. `GET
         /users/{user}/holdings`
 
@@ -635,7 +586,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.holdings(user=user, to=to))
 
-    def hook_policy(self) -> HookPolicy:
+    def hook_policy(self) -> answers.HookPolicy:
         """Whether outgoing hooks send, and where they may. `GET /hooks/outgoing`
 
         For administrators.
@@ -651,7 +602,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.inbox_count(collapse=collapse))
 
-    def lines(self, room: str, *, limit: int | None = None, before: int | None = None) -> tuple[Line, ...]:
+    def lines(self, room: str, *, limit: int | None = None, before: int | None = None) -> tuple[answers.Line, ...]:
         """Who entered or left a private room, and what was moved or merged. `GET /rooms/{room}/lines`
 
         A private or direct room gets a line whenever somebody can newly read it: as a member, by an outgoing
@@ -666,14 +617,14 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.lines(room=room, limit=limit, before=before))
 
-    def link_preview_settings(self) -> LinkPreviewSettings:
+    def link_preview_settings(self) -> answers.LinkPreviewSettings:
         """Whether links get previews, and which internal ones. `GET /team/link-previews`
 
         For administrators.
         """
         return self._loop.run(lambda: self._client.link_preview_settings())
 
-    def list_hooks(self, room: str) -> tuple[Hook, ...]:
+    def list_hooks(self, room: str) -> tuple[answers.Hook, ...]:
         """A room's hooks, with their last deliveries or requests. `GET /rooms/{room}/hooks`
 
         For accounts that see the room, and for administrators who would if it were not in the trash.
@@ -682,7 +633,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.list_hooks(room=room))
 
-    def mail_links(self, *, language: str | None = None, dry_run: bool | None = None) -> MailedLinks:
+    def mail_links(self, *, language: str | None = None, dry_run: bool | None = None) -> answers.MailedLinks:
         """Mail a personal link to everybody who cannot log in yet. `POST /team/mail/links`
 
         For administrators. An API token may not do this. Each enabled account without a password or single
@@ -694,7 +645,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.mail_links(language=language, dry_run=dry_run))
 
-    def mail_settings(self) -> MailSettings:
+    def mail_settings(self) -> answers.MailSettings:
         """The mail server, and how sending goes. `GET /team/mail`
 
         For administrators.
@@ -723,11 +674,11 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.mark_done(room=room, done_id=done_id))
 
-    def me(self) -> Account:
+    def me(self) -> answers.Account:
         """The account and the session of the token. `GET /me`"""
         return self._loop.run(lambda: self._client.me())
 
-    def member(self, room: str, user: str) -> RoomMember:
+    def member(self, room: str, user: str) -> answers.RoomMember:
         """One member of a private room, or one owner of a public one. `GET /rooms/{room}/members/{user}`
 
         An account that is not in the room: 404 `not_a_member`.
@@ -737,14 +688,14 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.member(room=room, user=user))
 
-    def member_rights(self) -> MemberRights:
+    def member_rights(self) -> answers.MemberRights:
         """What members may do. `GET /team/member-rights`
 
         For administrators. All switches are off at first.
         """
         return self._loop.run(lambda: self._client.member_rights())
 
-    def members(self, room: str) -> tuple[RoomMember, ...]:
+    def members(self, room: str) -> tuple[answers.RoomMember, ...]:
         """The members of a private room, or the owners of a public one. `GET /rooms/{room}/members`
 
         For its members and for administrators. For others there is no such room. Administrators can also do this
@@ -761,7 +712,7 @@ class SyncPlainCalls:
         *,
         dry_run: bool | None = None,
         show_to_more: bool | None = None,
-    ) -> Merged:
+    ) -> answers.Merged:
         """Merge a room into another. `POST /rooms/{room}/merge`
 
         For who owns or administers both rooms, and is a member of this one if it is private. Its people and bots
@@ -783,7 +734,7 @@ class SyncPlainCalls:
             show_to_more=show_to_more,
         ))
 
-    def message(self, room: str, message_id: int) -> Message:
+    def message(self, room: str, message_id: int) -> answers.Message:
         """One message. `GET /rooms/{room}/messages/{id}`
 
         `room` may be an address, such as `@bob` or `#general`.
@@ -805,7 +756,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.message_at(room=room, time=time))
 
-    def missing(self, room: str, message_id: int) -> MissingPeople:
+    def missing(self, room: str, message_id: int) -> answers.MissingPeople:
         """Who has not confirmed a message, or not voted in a poll. `GET /rooms/{room}/messages/{id}/missing`
 
         For the message's author, the room's owners and administrators. The people who are in the room now are
@@ -826,7 +777,7 @@ class SyncPlainCalls:
         to_room: str | None = None,
         reply_to: int | None = None,
         show_to_more: bool | None = None,
-    ) -> MovedMessage:
+    ) -> answers.MovedMessage:
         """Move a message with its replies to another room or thread. `POST /rooms/{room}/messages/{id}/move`
 
         For its author, the room's owners and administrators, if they can read it and may write at the target. As
@@ -860,7 +811,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.move_out_of_bucket(force=force))
 
-    def moved(self, room: str, message_id: int) -> MovedMessage:
+    def moved(self, room: str, message_id: int) -> answers.MovedMessage:
         """Where a moved message is now. `GET /rooms/{room}/messages/{id}/moved`
 
         404 if it was not moved, is gone, or is in a room that the caller cannot read.
@@ -872,11 +823,11 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.moved(room=room, message_id=message_id))
 
-    def my_mail(self) -> MyMail:
+    def my_mail(self) -> answers.MyMail:
         """Your mail address and settings. `GET /me/mail`"""
         return self._loop.run(lambda: self._client.my_mail())
 
-    def my_rights(self) -> OwnRights:
+    def my_rights(self) -> answers.OwnRights:
         """What the team's switches for members let the account do, and what it owns. `GET /me/rights`
 
         For external people and bots, all are off. Administrators may do all of it either way.
@@ -893,7 +844,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.node(node_id=node_id))
 
-    def note(self, room: str) -> Note:
+    def note(self, room: str) -> answers.Note:
         """The note of a room. `GET /rooms/{room}/note`
 
         `room` may be an address, such as `@bob` or `#general`.
@@ -930,7 +881,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.order_sections(section_ids=section_ids))
 
-    def own_lines(self, *, limit: int | None = None, before: int | None = None) -> tuple[Line, ...]:
+    def own_lines(self, *, limit: int | None = None, before: int | None = None) -> tuple[answers.Line, ...]:
         """Who has had a way into one's own account, or has entered one's private rooms as an administrator. `GET
         /me/lines`
 
@@ -950,7 +901,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.pictures(limits=limits))
 
-    def pins(self, room: str) -> tuple[Message, ...]:
+    def pins(self, room: str) -> tuple[answers.Message, ...]:
         """The pinned messages of a room, oldest first. `GET /rooms/{room}/pins`
 
         `room` may be an address, such as `@bob` or `#general`.
@@ -973,7 +924,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.post_ephemeral(room=room, user=user, text=text, thread=thread))
 
-    def profile(self) -> Profile:
+    def profile(self) -> answers.Profile:
         """The account's profile. `GET /me/profile`"""
         return self._loop.run(lambda: self._client.profile())
 
@@ -986,7 +937,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.promote_node(node_id=node_id))
 
-    def push_settings(self) -> PushSettings:
+    def push_settings(self) -> answers.PushSettings:
         """The key with which a browser subscribes to pushes. `GET /team/push`
 
         For accounts. Only administrators get `Contact`, `Allowed` and `Services`.
@@ -1050,7 +1001,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.remove_link_preview(room=room, message_id=message_id))
 
-    def remove_mail_address(self) -> MyMail:
+    def remove_mail_address(self) -> answers.MyMail:
         """Remove your confirmed address, and so get no mail at all. `DELETE /me/mail/address`
 
         It needs a login. The address is told.
@@ -1148,7 +1099,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.rename_user(user=user, name=name))
 
-    def renew_bot_tokens(self, name: str) -> Bot:
+    def renew_bot_tokens(self, name: str) -> answers.Bot:
         """Replace both tokens of a bot, and its signing secret if it has one. `POST /team/bots/{user}/tokens`
 
         For administrators. An API token may not do this. The tokens are shown only once, and do not expire. The
@@ -1180,7 +1131,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.replace_recovery_codes(password=password))
 
-    def require_factor(self, required: Literal["administrators", "everybody", "nobody"]) -> FactorRule:
+    def require_factor(self, required: Literal["administrators", "everybody", "nobody"]) -> answers.FactorRule:
         """Require a second factor of administrators, of everybody, or of nobody. `PUT /team/factors`
 
         For administrators. An API token may not do this. It holds at once: until such an account has a factor,
@@ -1230,7 +1181,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.revoke_invite(invite_id=invite_id))
 
-    def room_reminders(self, room: str) -> list[RoomReminder]:
+    def room_reminders(self, room: str) -> list[answers.RoomReminder]:
         """The reminders that a room will get. `GET /rooms/{room}/reminders`
 
         For accounts that may read the room, except external people. A reminder is left out while whoever set it
@@ -1242,7 +1193,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.room_reminders(room=room))
 
-    def room_settings(self, room: str) -> RoomSettings:
+    def room_settings(self, room: str) -> answers.RoomSettings:
         """A room's settings, such as its title. `GET /rooms/{room}/settings`
 
         - `room`: Its name, or one of its `Aliases`.
@@ -1305,7 +1256,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.saved_in(room=room))
 
-    def sections(self) -> tuple[Section, ...]:
+    def sections(self) -> tuple[answers.Section, ...]:
         """The sections into which the account has sorted its rooms. `GET /me/sections`
 
         `Section` in `PUT /me/rooms/{room}` creates one. It stays until it is removed, also without rooms.
@@ -1320,7 +1271,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.set_active(active=active))
 
-    def set_assistant_settings(self, oauth: bool) -> AssistantSettings:
+    def set_assistant_settings(self, oauth: bool) -> answers.AssistantSettings:
         """Turn OAuth for assistants on or off. `PUT /team/assistants`
 
         For administrators. While it is on, `/.well-known/oauth-authorization-server` lists OAuth's endpoints.
@@ -1349,7 +1300,7 @@ class SyncPlainCalls:
         relay_only: bool | None = None,
         username: str | None = None,
         password: str | None = None,
-    ) -> CallSettings:
+    ) -> answers.CallSettings:
         """Choose the team's meeting service, or set up built-in calls. `PUT /team/calls`
 
         For administrators. What is left out stays as it is. The service must open a meeting for any new name, as
@@ -1376,7 +1327,7 @@ class SyncPlainCalls:
             password=password,
         ))
 
-    def set_default_rooms(self, rooms: Iterable[str] | None) -> DefaultRooms:
+    def set_default_rooms(self, rooms: Iterable[str] | None) -> answers.DefaultRooms:
         """Choose the rooms in which new people start. `PUT /team/default-rooms`
 
         For administrators. It applies to accounts that are created afterwards, and to external people who become
@@ -1393,7 +1344,7 @@ class SyncPlainCalls:
         allowed: Iterable[str] | None = None,
         allow: Iterable[str] | None = None,
         deny: Iterable[str] | None = None,
-    ) -> HookPolicy:
+    ) -> answers.HookPolicy:
         """Change the allow list, or turn outgoing hooks on or off. `PUT /hooks/outgoing`
 
         For administrators. Fields that are left out keep their values.
@@ -1422,7 +1373,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.set_hook_urgency(room=room, hook_id=hook_id, urgent_for=urgent_for))
 
-    def set_keep_on_devices(self, keep: bool) -> TeamProfile:
+    def set_keep_on_devices(self, keep: bool) -> answers.TeamProfile:
         """Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
 
         For administrators. It sets one field of `PUT /team/settings`, and answers with the team's profile.
@@ -1438,7 +1389,7 @@ class SyncPlainCalls:
         allowed: Iterable[str] | None = None,
         allow: Iterable[str] | None = None,
         deny: Iterable[str] | None = None,
-    ) -> LinkPreviewSettings:
+    ) -> answers.LinkPreviewSettings:
         """Turn previews of links on or off, or allow internal sites. `PUT /team/link-previews`
 
         For administrators. Fields that are left out keep their values. Messages keep their previews, but those
@@ -1468,7 +1419,7 @@ class SyncPlainCalls:
         on: bool | None = None,
         texts: bool | None = None,
         per_minute: int | None = None,
-    ) -> MailSettings:
+    ) -> answers.MailSettings:
         """Set the mail server, or change how it is used. `PUT /team/mail`
 
         For administrators. An API token may not do this, because the mail server sees reset links. The first
@@ -1496,7 +1447,7 @@ class SyncPlainCalls:
             per_minute=per_minute,
         ))
 
-    def set_member_rights(self, *, invites: bool | None = None, emoji: bool | None = None) -> MemberRights:
+    def set_member_rights(self, *, invites: bool | None = None, emoji: bool | None = None) -> answers.MemberRights:
         """Let members invite people or add emoji. `PUT /team/member-rights`
 
         For administrators. Fields that are left out keep their values. An API token may not turn on `Invites`,
@@ -1506,7 +1457,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.set_member_rights(invites=invites, emoji=emoji))
 
-    def set_my_mail(self, missed: bool) -> MyMail:
+    def set_my_mail(self, missed: bool) -> answers.MyMail:
         """Turn mails about what you missed on or off. `PUT /me/mail`
 
         - `missed`: Mentions and direct messages that stay unread are mailed.
@@ -1523,7 +1474,7 @@ class SyncPlainCalls:
         notify: Literal["all", "mentions", "nothing"] | None = None,
         read_id: int | None = None,
         section: str | None = None,
-    ) -> MyRoom:
+    ) -> events.MyRoom:
         """Join, leave, star or mute a room, move it to a section, or mark it as read. `PUT /me/rooms/{room}`
 
         Fields that are left out keep their values. A `ReadID` above the room's `LastID` means `LastID`. Requests
@@ -1552,7 +1503,7 @@ class SyncPlainCalls:
             section=section,
         ))
 
-    def set_note(self, room: str, text: str, *, base: str | None = None, overwrite: bool | None = None) -> Note:
+    def set_note(self, room: str, text: str, *, base: str | None = None, overwrite: bool | None = None) -> answers.Note:
         """Write, change or remove the note of a room. `PUT /rooms/{room}/note`
 
         For every account that may begin a message there. Changes to different lines are merged, and lines that
@@ -1588,7 +1539,7 @@ class SyncPlainCalls:
         on: bool | None = None,
         contact: str | None = None,
         allowed: Iterable[str] | None = None,
-    ) -> PushSettings:
+    ) -> answers.PushSettings:
         """Turn pushes on or off, or set their contact and the allowed services. `PUT /team/push`
 
         For administrators. Fields that are left out keep their values.
@@ -1608,7 +1559,7 @@ class SyncPlainCalls:
         archived: bool | None = None,
         announcements: bool | None = None,
         task_per_thread: bool | None = None,
-    ) -> RoomSettings:
+    ) -> answers.RoomSettings:
         """Change a room's settings: give it a title, archive it, or keep it for announcements. `PUT
         /rooms/{room}/settings`
 
@@ -1649,7 +1600,7 @@ class SyncPlainCalls:
         language: str | None = None,
         browser_language: str | None = None,
         urgent_from: Literal["everybody", "nobody", "people"] | None = None,
-    ) -> Settings:
+    ) -> answers.Settings:
         """Change the account's settings. `PUT /me/settings`
 
         Fields that are left out keep their values. Other accounts see only the time zone.
@@ -1698,7 +1649,7 @@ class SyncPlainCalls:
         state: Literal["done", "open"] | None = None,
         assignee: str | None = None,
         replaces: str | None = None,
-    ) -> Task:
+    ) -> answers.Task:
         """Make a message a task, or change its task. `PUT /rooms/{room}/messages/{id}/task`
 
         For a message that is no reply, and for every account that may post in the room. What is left out stays. A
@@ -1726,7 +1677,7 @@ class SyncPlainCalls:
         *,
         keep_on_devices: bool | None = None,
         search_in_files: bool | None = None,
-    ) -> TeamSettings:
+    ) -> answers.TeamSettings:
         """Change the team's settings. `PUT /team/settings`
 
         For administrators. Fields that are left out keep their values.
@@ -1748,7 +1699,7 @@ class SyncPlainCalls:
         back: bool | None = None,
         following: bool | None = None,
         read_id: int | None = None,
-    ) -> MyThread:
+    ) -> answers.MyThread:
         """Follow a thread, leave it, or mark its replies as read or unread. `PUT /me/threads/{room}/{id}`
 
         `id` is any message of the thread. Fields that are left out keep their values. An account follows a thread
@@ -1799,14 +1750,14 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.set_writing_marks(marks=marks))
 
-    def settings(self) -> Settings:
+    def settings(self) -> answers.Settings:
         """The account's settings. `GET /me/settings`
 
         `Keywords` and each field after it is left out while it has its default, unless that is `true`.
         """
         return self._loop.run(lambda: self._client.settings())
 
-    def sole_rooms(self, user: str) -> tuple[SoleRoom, ...]:
+    def sole_rooms(self, user: str) -> tuple[answers.SoleRoom, ...]:
         """The private rooms whose only member is this account. `GET /users/{user}/sole-rooms`
 
         For administrators. Deleting the account removes them with their messages, also from the trash.
@@ -1890,28 +1841,28 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.take_over_hook(user=user, hook_id=hook_id))
 
-    def team_profile(self) -> TeamProfile:
+    def team_profile(self) -> answers.TeamProfile:
         """The team's name and logo, and whether it is closed. `GET /team/profile`
 
         Also for guests with `--auth required`: the login page shows them.
         """
         return self._loop.run(lambda: self._client.team_profile())
 
-    def team_rooms(self) -> tuple[TeamRoom, ...]:
+    def team_rooms(self) -> tuple[answers.TeamRoom, ...]:
         """All rooms, with their owners and figures. `GET /team/rooms`
 
         For administrators. Private rooms are included. Direct rooms and the trash are not.
         """
         return self._loop.run(lambda: self._client.team_rooms())
 
-    def team_settings(self) -> TeamSettings:
+    def team_settings(self) -> answers.TeamSettings:
         """The team's settings. `GET /team/settings`
 
         For administrators. `GET /team/profile` shows some of them to everybody.
         """
         return self._loop.run(lambda: self._client.team_settings())
 
-    def test_device(self, device_id: int) -> PushAnswer:
+    def test_device(self, device_id: int) -> answers.PushAnswer:
         """Push a test to a device, and tell what its service answered. `POST /me/devices/{id}/test`
 
         At most once in 2 s, also in quiet hours. 404 and 410 remove the device.
@@ -2011,7 +1962,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.unsave(room=room, message_id=message_id))
 
-    def urgent_addressees(self, room: str, message_id: int) -> tuple[UrgentAddressee, ...]:
+    def urgent_addressees(self, room: str, message_id: int) -> tuple[answers.UrgentAddressee, ...]:
         """Who has seen an urgent message. `GET /rooms/{room}/messages/{id}/urgent`
 
         For its writer. A hook's message: for all who read the room, except external people. The list is empty if
@@ -2024,7 +1975,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.urgent_addressees(room=room, message_id=message_id))
 
-    def usage(self) -> tuple[MonthOfUse, ...]:
+    def usage(self) -> tuple[answers.MonthOfUse, ...]:
         """Active people and messages by month. `GET /team/usage`
 
         For administrators. Counting begins with version 0.7.0. A month's messages are counted from the moment at
@@ -2062,7 +2013,7 @@ class SyncPlainCalls:
             trigger=trigger,
         ))
 
-    def user(self, user: str) -> Account:
+    def user(self, user: str) -> answers.Account:
         """One account. `GET /users/{user}`
 
         For administrators.
@@ -2071,7 +2022,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.user(user=user))
 
-    def user_hooks(self, user: str) -> tuple[UserHook, ...]:
+    def user_hooks(self, user: str) -> tuple[answers.UserHook, ...]:
         """The hooks of an account, in all rooms. `GET /users/{user}/hooks`
 
         For administrators. They are suspended while the account is disabled, and end when it is deleted.

@@ -1,0 +1,27 @@
+"""The modules with the classes of answers and events, which are imported when a call first needs one of them.
+
+Making their dataclasses takes a fifth of the start of `raft-chat post`, which needs none.
+"""
+
+from __future__ import annotations
+
+from importlib import import_module
+from typing import TYPE_CHECKING, Any
+
+__all__ = ["answers", "events"]
+
+
+class _LazyModule:
+    def __init__(self, name: str) -> None:
+        self._name = name
+
+    def __getattr__(self, name: str) -> Any:
+        vars(self)[name] = value = getattr(import_module(self._name), name)
+        return value
+
+
+if TYPE_CHECKING:
+    from raftchat.client import events
+    from raftchat.client.generated import answers
+else:
+    answers, events = _LazyModule("raftchat.client.generated.answers"), _LazyModule("raftchat.client.events")
