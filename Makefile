@@ -365,6 +365,7 @@ catalogs: $(QUICK_TOOLS)
 
 reference: $(VENV)/.installed
 	$(BIN)/python -m scripts.clients
+	$(BIN)/python -m scripts.command_overview
 	$(BIN)/python scripts/reference.py
 
 clean:

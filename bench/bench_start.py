@@ -1,4 +1,4 @@
-"""Measures the CPU time of a node's start with its stop, and of a short command, beside the released version."""
+"""Measures the CPU time of a node's start with its stop, and of short commands, beside the released version."""
 
 from __future__ import annotations
 
@@ -19,6 +19,8 @@ ROUNDS = 15
 FIGURES = (
     ("CPU time of a node's start and stop", "s", "ratio <= 1.1"),
     ("CPU time of `raft-chat status`", "s", "ratio <= 1.1"),
+    ("CPU time of `raft-chat post`", "s", "ratio <= 0.9"),
+    ("CPU time of `raft-chat --help`", "s", "ratio <= 0.3"),
     ("memory of a new node (PSS)", "MiB", "ratio <= 1.1"),
 )
 
@@ -29,16 +31,22 @@ def children_cpu_s() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
-def measure(command: list[str]) -> tuple[float, float, float]:
+def command_cpu_s(command: list[str]) -> float:
+    before_s = children_cpu_s()
+    subprocess.run(command, capture_output=True, check=True)
+    return children_cpu_s() - before_s
+
+
+def measure(command: list[str]) -> tuple[float, ...]:
     """Run a new node, and return its `FIGURES`."""
-    with Cluster(1, command=command) as cluster:
+    with Cluster(1, "--auth", "optional", command=command) as cluster:
         node = cluster.start()[1]
         memory_bytes = sum(process.memory_full_info().pss for process in node.processes().all())
-        before_status_s = children_cpu_s()
-        subprocess.run([*command, "status", "--url", node.url], capture_output=True, check=True)
+        short = ["status", "--url", node.url], ["post", "general", "hello", "--url", node.url], ["--help"]
+        short_s = [command_cpu_s([*command, *arguments]) for arguments in short]
         before_stop_s = children_cpu_s()
         assert node.stop() == 0
-        return children_cpu_s() - before_stop_s, before_stop_s - before_status_s, memory_bytes / 2**20
+        return children_cpu_s() - before_stop_s, *short_s, memory_bytes / 2**20
 
 
 def test_a_start_beside_the_released_program(benchmark: BenchmarkFixture, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -15,7 +15,7 @@ from typing import Any
 import click
 
 from raftchat import __version__
-from raftchat.cli.help import NodeCommand
+from raftchat.cli.help import write_node_summary
 from raftchat.console import journal
 from raftchat.console.terminal import as_lines
 
@@ -139,7 +139,12 @@ class _Commands(click.Group):
             raise
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        commands = {name: command for name in COMMANDS if (command := self.get_command(ctx, name))}
+        from raftchat.cli.generated import overview  # Imported late, so that its generator runs without it.
+
+        commands = {
+            name: click.Command(name, help=texts.get("help"), short_help=texts.get("short_help"))
+            for name, texts in overview.SUMMARIES.items()
+        }
         name_width = max(map(len, commands))
         text_width = formatter.width - name_width - 4
         for title, names in COMMAND_GROUPS.items():
@@ -147,9 +152,7 @@ class _Commands(click.Group):
                 formatter.write_dl(
                     [(name.ljust(name_width), commands[name].get_short_help_str(text_width)) for name in names]
                 )
-        serve = commands["serve"]
-        assert isinstance(serve, NodeCommand)
-        serve.format_summary(ctx, formatter)
+        write_node_summary(formatter, list(overview.USUAL_OPTIONS.items()))
         click.Command.format_options(self, ctx, formatter)
 
 

@@ -12,8 +12,6 @@ from typing import Any
 
 import click
 
-from raftchat.net.mail_addresses import on_the_wire
-
 _LISTED_MAX = 5
 _DOMAIN = r"\w\.[a-z]{2}"
 """Matches a domain. Text that has one is more likely an address without its @ than a name."""
@@ -82,6 +80,8 @@ def _addresses_in(entry: str) -> list[str]:
                 return []
             addresses.append(address)
         addresses += _words(rest)
+    from raftchat.net.mail_addresses import on_the_wire  # Imported late, because few commands get addresses.
+
     return addresses if all(map(on_the_wire, addresses)) else []
 
 

@@ -11,7 +11,8 @@ import click
 from raftchat.cli import api
 from raftchat.cli.param_types import Duration
 from raftchat.cli.settings import Setting
-from raftchat.client import ClientError, Refused, SyncClient, Unreachable
+from raftchat.client.errors import ClientError, Refused, Unreachable
+from raftchat.client.sync import SyncClient
 
 _NODE_TIMEOUT_MAX_S = 15.0
 _NODES_TRIED = 3

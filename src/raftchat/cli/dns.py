@@ -11,7 +11,6 @@ import click
 from raftchat.cli import api, health, output
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
-from raftchat.net import dns_steps
 
 EPILOG = """
 \b
@@ -58,6 +57,8 @@ def dns(url: str, as_json: bool) -> None:
 def echo_steps(steps: Sequence[str], *, err: bool = True) -> None:
     """Print the sentences of `net/dns_steps.py` as a list, if there are any."""
     if steps:
+        from raftchat.net import dns_steps  # It imports asyncio, which would delay every command.
+
         output.say("", *dns_steps.as_list(steps), err=err)
 
 

@@ -48,22 +48,24 @@ class NodeCommand(click.Command):
     """A command whose help has its options in `NODE_OPTION_GROUPS`, and the rest after them."""
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        for title, records in self._groups(ctx):
+        for title, records in self.groups(ctx):
             _write_section(formatter, title, records)
 
-    def format_summary(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """The usual options in full, and only the names of the others."""
-        (title, records), *_ = self._groups(ctx)
-        _write_section(formatter, f"{title} of a node", records)
-        with formatter.section("More options of a node (raft-chat serve --help explains them)"):
-            for title, flags in list(NODE_OPTION_GROUPS.items())[1:]:
-                _write_flags(formatter, title, flags)
-
-    def _groups(self, ctx: click.Context) -> Iterator[tuple[str, list[tuple[str, str]]]]:
+    def groups(self, ctx: click.Context) -> Iterator[tuple[str, list[tuple[str, str]]]]:
+        """Each group's title, and the name and the explanation of each of its options."""
         left = {option.opts[0]: record for option in self.get_params(ctx) if (record := option.get_help_record(ctx))}
         for title, flags in NODE_OPTION_GROUPS.items():
             yield title, [left.pop(flag) for flag in flags]
         yield "Other options", list(left.values())
+
+
+def write_node_summary(formatter: click.HelpFormatter, usual_options: list[tuple[str, str]]) -> None:
+    """Write a node's usual options in full, and only the names of the others."""
+    (usual, _), *others = NODE_OPTION_GROUPS.items()
+    _write_section(formatter, f"{usual} of a node", usual_options)
+    with formatter.section("More options of a node (raft-chat serve --help explains them)"):
+        for title, flags in others:
+            _write_flags(formatter, title, flags)
 
 
 def _write_section(formatter: click.HelpFormatter, title: str, records: list[tuple[str, str]]) -> None:

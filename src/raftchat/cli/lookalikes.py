@@ -12,12 +12,8 @@ from contextlib import contextmanager
 from itertools import islice
 from urllib.parse import urlencode
 
-from raftchat.chat.accounts import names
 from raftchat.cli import api
-from raftchat.config import Config
 from raftchat.console.terminal import escape
-
-ROOMS_PAGE, USERS_PAGE = Config().rooms_limit_max, Config().users_limit_max
 
 
 @contextmanager
@@ -64,8 +60,8 @@ def rooms(url: str, name: str) -> list[str]:
     try:
         if is_listed(url, name):
             return []
-        wanted = names.looks(name)
-        return [other for other in _all(url, "/rooms", ROOMS_PAGE) if names.looks(other) == wanted and other != name]
+        wanted = _looks(name)
+        return [other for other in _all(url, "/rooms") if _looks(other) == wanted and other != name]
     except api.RequestFailed:
         return []
 
@@ -73,8 +69,8 @@ def rooms(url: str, name: str) -> list[str]:
 def rooms_beginning(url: str, prefix: str) -> list[str]:
     """Up to three rooms whose names start with a lookalike of `prefix`."""
     try:
-        wanted = names.looks(prefix)
-        found = (name for name in _all(url, "/rooms", ROOMS_PAGE) if names.looks(name).startswith(wanted))
+        wanted = _looks(prefix)
+        found = (name for name in _all(url, "/rooms") if _looks(name).startswith(wanted))
         return list(islice(found, 3))
     except api.RequestFailed:
         return []
@@ -83,13 +79,22 @@ def rooms_beginning(url: str, prefix: str) -> list[str]:
 def users(url: str, name: str) -> list[str]:
     """Accounts that look like `name`, for administrators. Names in another script are left out: possible impostors."""
     try:
-        wanted = names.looks(name)
-        return [other for other in _all(url, "/users", USERS_PAGE) if names.looks(other) == wanted]
+        wanted = _looks(name)
+        return [other for other in _all(url, "/users") if _looks(other) == wanted]
     except api.RequestFailed:
         return []
 
 
-def _all(url: str, path: str, limit: int) -> Iterator[str]:
+def _looks(name: str) -> str:
+    from raftchat.chat.accounts import names  # Imported late, because most commands compare no names.
+
+    return names.looks(name)
+
+
+def _all(url: str, path: str) -> Iterator[str]:
+    from raftchat.config import Config  # Imported late, for the same reason.
+
+    limit = Config().users_limit_max if path == "/users" else Config().rooms_limit_max
     query: dict[str, str] = {"limit": str(limit)}
     more = True
     while more:

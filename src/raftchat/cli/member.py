@@ -14,7 +14,6 @@ from raftchat.cli.dns import echo_steps
 from raftchat.cli.param_types import Number
 from raftchat.cli.status import STATUS_FIELDS, table
 from raftchat.console import terminal
-from raftchat.net import dns_steps
 
 EPILOG = f"""
 \b
@@ -193,6 +192,8 @@ def _voters_down(url: str) -> list[int]:
 @click.argument("node", metavar="ID", type=NODE)
 def remove(url: str, node: int, force: bool, as_json: bool) -> None:
     """Remove node ID. The node stops, and cannot start again as that member."""
+    from raftchat.net import dns_steps  # It imports asyncio, which would delay every command.
+
     # Asked first, because the node that answers may be the one that stops.
     domain, members = ("", set()) if as_json else _domain_and_members(url)
     _change(url, f"/raft/{node}" + ("?force=true" if force else ""), "DELETE")

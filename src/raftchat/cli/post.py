@@ -12,10 +12,11 @@ import click
 
 from raftchat.cli import api, chat_client, lookalikes, output
 from raftchat.cli.param_types import GivenPath, Number
-from raftchat.client import File, Refused, SyncClient, Unknown
+from raftchat.client.errors import Refused, Unknown
+from raftchat.client.sync import SyncClient
+from raftchat.client.values import File
 from raftchat.common import text_files
 from raftchat.common.units import format_size
-from raftchat.config import Config
 from raftchat.console import terminal
 
 EPILOG = (
@@ -31,9 +32,6 @@ EPILOG = (
     "\n\nExit codes: 0 posted, 1 refused, interrupted or no node answered, 2 wrong usage. If "
     "the message may have been posted, the error names the --key with which to repeat the command."
 )
-_TEXT_MAX_BYTES = Config().message_size_max_bytes
-_INPUT_MAX_BYTES = 4 * _TEXT_MAX_BYTES + 16
-"""No encoding needs more for a text that fits. The node checks the exact size."""
 _NOT_RUNG = {
     "refuses": "they refuse urgent messages from you",
     "limit": "they were rung too often",
@@ -140,9 +138,14 @@ def _has_account(chat: SyncClient, name: str) -> bool:
 
 def _standard_input() -> str:
     """Its text without the line ends at its end. Raises ClickException, without reading all of a long input."""
-    data = b"" if sys.stdin is None else sys.stdin.buffer.read(_INPUT_MAX_BYTES + 1)
-    if len(data) > _INPUT_MAX_BYTES:
-        limit = format_size(_TEXT_MAX_BYTES)
+    from raftchat.config import Config  # Imported late, because it would delay every post.
+
+    text_max_bytes = Config().message_size_max_bytes
+    # No encoding needs more for a text that fits. The node checks the exact size.
+    input_max_bytes = 4 * text_max_bytes + 16
+    data = b"" if sys.stdin is None else sys.stdin.buffer.read(input_max_bytes + 1)
+    if len(data) > input_max_bytes:
+        limit = format_size(text_max_bytes)
         raise click.ClickException(f"standard input is longer than a message may be ({limit}): send it with --file")
     try:
         return text_files.decode(data, "standard input").rstrip("\n")

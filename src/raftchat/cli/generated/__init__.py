@@ -1,0 +1,1 @@
+"""What `make reference` writes from the commands; `scripts/command_overview.py` is the generator."""
