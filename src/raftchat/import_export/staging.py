@@ -50,8 +50,9 @@ LAYOUT = 13
 UNREADABLE_MAX = 50_000
 """Records of one export. With more it is something else, and naming each would take long."""
 _COMMIT_EVERY_S = 2.0
+_COMMIT_FACTOR_MAX = 15
+"""Each commit waits longer than the last, up to this factor, because it writes each room's part of the indexes anew."""
 _SCHEMA = """
-PRAGMA page_size = 16384;
 PRAGMA cache_size = -16384;
 CREATE TABLE IF NOT EXISTS progress (source INTEGER PRIMARY KEY, parts INTEGER);
 CREATE TABLE IF NOT EXISTS items (kind TEXT, source INTEGER, body BLOB, UNIQUE (kind, source, body));
@@ -105,7 +106,7 @@ class Staging:
         self._db.executescript(_SCHEMA)
         self.store = store
         self._has_new_files = False
-        self._committed_s = time.monotonic()
+        self._commits, self._committed_s = 0, time.monotonic()
 
     def close(self) -> None:
         self._db.close()
@@ -129,7 +130,7 @@ class Staging:
                     raise BadExport(f"more than {UNREADABLE_MAX:,} records cannot be read, such as {item.where}")
                 self._add(source, reader, item)
             self._db.execute("REPLACE INTO progress VALUES (?, ?)", (source, count))
-            if time.monotonic() - self._committed_s >= _COMMIT_EVERY_S:
+            if time.monotonic() - self._committed_s >= _COMMIT_EVERY_S * min(self._commits + 1, _COMMIT_FACTOR_MAX):
                 self._commit()
             on_bytes(part.size_bytes)
         paths = self._db.execute("SELECT path FROM files WHERE source = ?", (source,)).fetchall()
@@ -142,7 +143,7 @@ class Staging:
         if self._has_new_files:
             self.store.sync()
         self._db.commit()
-        self._has_new_files, self._committed_s = False, time.monotonic()
+        self._has_new_files, self._commits, self._committed_s = False, self._commits + 1, time.monotonic()
 
     def _add_links(self, source: int, links: list[Link]) -> None:
         targets = ((source, link["room"], link["ref"]) for link in links if link["ref"])
