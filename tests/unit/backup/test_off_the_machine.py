@@ -63,9 +63,9 @@ def test_last_nights_copy_by_the_manuals_recipe_for_restic_is_restored_on_an_emp
         environment = {"HOME": str(machine), "PATH": f"{stand_ins}:{Path(sys.executable).parent}:{os.defpath}"}
         return subprocess.check_output(["unshare", "-rn", "sh", "-ec", lines], cwd=machine, env=environment, text=True)
 
-    section = MANUAL.read_text().partition("### Copies with restic")[2].partition("\n##")[0]
+    section = MANUAL.read_text().partition("### Copies with restic")[2].partition("\n## ")[0]
     section = re.sub(r"sftp:\S+", f"{tmp_path}/vault", re.sub("/etc/|/var/", rf"{old}\g<0>", section))
-    prepare, script, turn_on, fetch = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
+    prepare, script, turn_on, fetch, _ = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
     type_on(old, prepare)
     (old / "etc/raft-chat/offsite.sh").write_text(script)
     node = DataDir(old / "node")
