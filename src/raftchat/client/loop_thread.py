@@ -82,13 +82,17 @@ class LoopThread:
         self._stop = weakref.finalize(self, self._loop.call_soon_threadsafe, self._loop.stop)
         self._stop.atexit = False
 
+    @property
+    def is_closed(self) -> bool:
+        return not self._stop.alive
+
     def _hand_over[T](self, schedule: Callable[[], T]) -> T:
         if os.getpid() != self._pid:
             raise RuntimeError("a SyncClient does not survive a fork: create one in each process")
         if threading.current_thread() is self._thread:
             raise RuntimeError("a callback such as on_progress cannot call its own client")
         with self._lock:
-            if not self._stop.alive:
+            if self.is_closed:
                 raise Closed
             return schedule()
 

@@ -167,7 +167,10 @@ class Stream:
         raise StopAsyncIteration
 
     def _arrived(self) -> Event | None:
-        """The next event, if it needs no wait. None with `presence`, because `online` must not run ahead of them."""
+        """Return the next event if it has arrived already, or else None.
+
+        Always None with `presence`, because `online` must reflect only the events that the program has received.
+        """
         frames, event = self._frames, None
         while event is None and not frames.empty() and not self._flags.get("presence"):
             frame = frames.get_nowait()

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 _AHEAD_EVENTS = 256
 
 type _Ahead = deque[tuple[Event, int | None, int | None]]
-"""Events that a `Stream` has given, each with its position and epoch after that event."""
+"""Events that were read but not delivered yet, each with the stream's position and epoch after it."""
 
 
 class SyncStream:
@@ -106,12 +106,16 @@ class SyncStream:
                     raise TimeoutError(f"no event within {timeout_s} s")
                 self._coming = None
                 coming.result()
-        elif not self._stream._closed:
+        elif not self._is_closed:
             self._stream._save(self.position, self.epoch)
-        if self._stream._closed or not self._ahead:
+        if self._is_closed or not self._ahead:
             raise StopIteration
         event, self.position, self.epoch = self._ahead.popleft()
         return event
+
+    @property
+    def _is_closed(self) -> bool:
+        return self._stream._closed or self._loop.is_closed
 
     def close(self) -> None:
         """Close the connection, and end the iteration of a waiting thread."""
@@ -121,7 +125,7 @@ class SyncStream:
 
 
 async def _read_ahead(stream: Stream, ahead: _Ahead) -> None:
-    """Wait for one event, and take those that have arrived with it, since each change of threads is costly."""
+    """Wait for one event, and also take those that have arrived with it: each hand-over between threads is costly."""
     event = await anext(stream, None)
     while event is not None:
         ahead.append((event, stream.position, stream.epoch))

@@ -209,7 +209,7 @@ def test_an_event_that_comes_after_a_timeout_is_not_lost(chat: SyncClient, reent
         assert stream.next(10) == Arrival("general", chat.message("general", posted.id))
 
 
-def test_an_iterator_changes_threads_once_for_each_page_and_reads_none_ahead(monkeypatch) -> None:
+def test_an_iterator_calls_the_loop_thread_once_for_each_page_and_reads_no_page_ahead(monkeypatch) -> None:
     accounts = [{"ID": id, "User": f"user{id}", "Role": "member"} for id in range(1, 4)]
     first = httpx2.Response(200, json=accounts, headers={"Link": '</users?after=3>; rel="next"'})
     rest, calls, begin = Rest(first, httpx2.Response(200, json=accounts)), [], LoopThread.begin
@@ -233,7 +233,7 @@ def arrive(stream: SyncStream, *frames: dict | Exception) -> None:
     stream._loop.run(queue)
 
 
-def test_events_that_arrive_together_change_threads_together_and_an_error_follows_them(chat: SyncClient) -> None:
+def test_events_that_arrive_together_are_read_together_and_delivered_before_a_later_error(chat: SyncClient) -> None:
     with chat.stream(["r"]) as stream:
         first = stream.position + 10
         deletions = [{"RoomName": "r", "Deleted": {"ID": 1}, "Index": first + number} for number in range(3)]
@@ -257,7 +257,16 @@ def test_events_that_were_read_ahead_count_as_undelivered(chat: SyncClient, tmp_
             stream.next(0.01)
 
 
-def test_who_is_online_does_not_run_ahead_of_the_events(chat: SyncClient) -> None:
+def test_closing_the_client_ends_a_stream_that_has_read_ahead(chat: SyncClient) -> None:
+    with chat.stream(["r"]) as stream:
+        first = stream.position + 10
+        arrive(stream, *({"RoomName": "r", "Deleted": {"ID": 1}, "Index": first + number} for number in range(3)))
+        stream.next(10)
+        chat.close()
+        assert (list(stream), stream.position) == ([], first)
+
+
+def test_online_reflects_only_the_events_that_were_delivered(chat: SyncClient) -> None:
     with chat.stream(["r"], presence=True) as stream:
         arrive(stream, *({"Presence": {"User": user, "Online": True}} for user in ("ada", "bob")))
         while stream.next(10) != Presence("ada", True):
