@@ -10,6 +10,7 @@ from functools import partial
 from starlette.requests import Request
 from starlette.types import Message
 
+from raftchat._log import LogError
 from raftchat.chat.files.attachments import is_digest
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.core.access.identity import is_current, refusal_of, session_of
@@ -19,7 +20,7 @@ from raftchat.server.drivers.fast_path.cycle import MakeCycle
 
 
 class DownloadHead(CommandHead):
-    """A browser asks for all pictures with the same headers."""
+    """The parsed head of a download, without its path, since a browser asks for all pictures with the same headers."""
 
     __slots__ = ()
 
@@ -27,13 +28,18 @@ class DownloadHead(CommandHead):
         found = self.router.frequent(self.method, path)
         if found is None or not is_digest(digest := found[1]["hash"]):
             return None
-        size_bytes = self.services.replica.state.files.size_of(digest)
-        return (
-            None if size_bytes is None or size_bytes > PIECE_MAX_BYTES else partial(DownloadCycle, self, path, *found)
-        )
+        try:
+            size_bytes = self.services.replica.state.files.size_of(digest)
+        except LogError:
+            return None  # The table is damaged. This runs within the parser, which could not answer that properly.
+        if size_bytes is None or size_bytes > PIECE_MAX_BYTES:
+            return None
+        return partial(DownloadCycle, self, path, *found)
 
 
 class DownloadCycle(CommandCycle):
+    """Collects what the route's response sends, and writes it at once."""
+
     changes = False
 
     async def _receive(self) -> Message:

@@ -126,10 +126,14 @@ class Selection:
         if credential is None or not self._replica.caught_up:
             return None
         method, is_bodiless = protocol.parser.get_method().decode(), not head.size_bytes and head.key is None
-        if not (is_bodiless if method == "GET" else passes_always(services, scope, with_cookie=credential.is_cookie)):
+        is_download = method == "GET"
+        if is_download and not is_bodiless:
+            return None
+        # Any origin may ask for a file. But a foreign one may become a node's, so its CORS headers must not be cached.
+        if not passes_always(services, scope, with_cookie=credential.is_cookie and not is_download):
             return None
         named, cors = self._proxies.named_client(headers), cors_of(services, scope)
-        shared = (DownloadHead if method == "GET" else CommandHead)(
+        shared = (DownloadHead if is_download else CommandHead)(
             services, self._router, method, headers, head.keep_alive, is_bodiless, credential, named, cors
         )
         make = shared.for_path(protocol.url)

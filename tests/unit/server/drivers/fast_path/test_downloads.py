@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 from hashlib import sha256
 from pathlib import Path
+from unittest.mock import Mock, patch
 
 import pytest
 
+from raftchat._log import CorruptLog
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.commands import KIND_POST, Command, delete_message
 from raftchat.chat.files.attachments import attachment
@@ -18,6 +20,7 @@ from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.core.files import download
 from raftchat.server.core.files.reading import FileReader
 from raftchat.server.core.files.worker_files import WorkerFiles
+from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.fast_path.downloads import DownloadCycle
 from tests.support.server.posting_team import TOKEN, Team, with_team
 from tests.support.server.socketless_worker import Connection, Worker
@@ -75,7 +78,7 @@ REQUESTS = [
 
 
 @pytest.mark.slow
-def test_the_answers_are_those_of_asgi(tmp_path: Path) -> None:
+def test_a_download_gets_the_same_answer_on_the_fast_path_as_through_asgi(tmp_path: Path) -> None:
     async def answers(way: str) -> list[object]:
         (tmp_path / way).mkdir()
         team, found = Team(Worker(tmp_path / way / "log", way, allow_origins=("https://other.example",))), []
@@ -88,7 +91,8 @@ def test_the_answers_are_those_of_asgi(tmp_path: Path) -> None:
             for request in REQUESTS * 2:  # The second time, the heads are cached.
                 (connection,) = await team.send(request)
                 found.append((await answer(team, connection), connection.transport.closing))
-                assert isinstance(connection.protocol.cycle, DownloadCycle) == (way == "C"), request
+                is_fast = way == "C" and b"foreign" not in request
+                assert isinstance(connection.protocol.cycle, DownloadCycle) == is_fast, request
         finally:
             team.worker.close()
         return found
@@ -156,3 +160,29 @@ async def test_a_file_is_refused_if_its_message_is_deleted_while_it_is_read(team
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(FileReader, "read", read_and_delete)
         assert (await ask(team, get()))[0] == b"404"
+
+
+@pytest.mark.parametrize("is_head_cached", [False, True])
+def test_a_download_is_answered_with_503_if_the_table_is_damaged(tmp_path: Path, is_head_cached: bool) -> None:
+    async def scenario(team: Team) -> None:
+        await post(team)
+        if is_head_cached:
+            await ask(team, get())
+        damaged = Mock(**{"scan.side_effect": CorruptLog("table", 0, "a page is damaged")})
+        services = team.worker.services
+        with (
+            patch.object(services.replica.state.files.references, "_uses", damaged),
+            patch.object(services.faults, "note"),
+        ):
+            assert (await ask(team, get()))[0] == b"503"
+
+    with_team(scenario)(tmp_path)
+
+
+@with_team
+async def test_an_origin_gets_cors_headers_as_soon_as_it_belongs_to_a_node(team: Team) -> None:
+    await post(team)
+    request, allowed = get("Origin: https://n4.example"), b"access-control-allow-origin: https://n4.example"
+    assert allowed not in (await ask(team, request))[1]
+    with patch.object(Services, "node_urls", ["https://n4.example"]):
+        assert allowed in (await ask(team, request))[1]
