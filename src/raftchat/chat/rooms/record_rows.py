@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from itertools import islice
+from operator import itemgetter
 from typing import Any, NamedTuple
 
 from raftchat.chat.keyspaces import Space
@@ -32,6 +33,9 @@ class Record(NamedTuple):
     changed_at: int = 0
     """Index of the entry that last changed the record. 0: it is not stored."""
 
+
+type JoinedRow = tuple[int, bytes, int]
+"""An account, a room's key, and 1 if the account has joined that room, or else 0."""
 
 _new: Any = tuple.__new__
 """Twice as fast as the class, which counts for a list of rooms."""
@@ -76,10 +80,14 @@ class RecordRows:
         """Those with a stored record of a room."""
         return [row[0] for row in self._in_room.scan(key)]
 
-    def joined_by_account(self, key: bytes) -> dict[int, bool]:
-        """`joined` of each stored record of a room."""
+    def joined_in(self, key: bytes) -> list[JoinedRow]:
+        """The account, the room's key and `joined` of each stored record of a room."""
         get = self._records.get
-        return {account: row[0] == 1 for (account,) in self._in_room.scan(key) if (row := get(account, key))}
+        return [(account, key, row[0]) for (account,) in self._in_room.scan(key) if (row := get(account, key))]
+
+    def joined_anywhere(self) -> Iterator[JoinedRow]:
+        """Like `joined_in` for all rooms, and several times as fast as that. Entries may be applied meanwhile."""
+        return map(itemgetter(0, 1, 2), self._records.scan())
 
     def hear_all(self, key: bytes) -> list[int]:
         """The accounts whose `notify` is `all` for a room."""

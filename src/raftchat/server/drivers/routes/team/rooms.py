@@ -65,6 +65,7 @@ async def _rooms(services: Services, request: Request) -> AsyncIterator[TeamRoom
     """Yield all rooms but direct ones and the trash. Raises Problem if the caller stops being an administrator."""
     slices, state = TimeSlices(services.clock_s), services.replica.state
     people = Roster(state, (id for id, each in state.accounts.by_id.items() if not each.disabled and not each.is_bot))
+    await slices.complete(people.prepare_counts())
     for key in sorted(
         (state.rooms.keys() | state.my_rooms.created.keys() | state.access.rooms.keys()) - state.directs.people.keys()
     ):
