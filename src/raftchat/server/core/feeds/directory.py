@@ -72,7 +72,8 @@ class PeopleFeed(DirectoryFeed):
             subscription.send(PeopleFrame(PeopleChanges(version_of(view), index, all=everybody)))
             return people, view
         seen, view = told
-        ids = (people & self._directory.changed_ids) | (set() if people is seen else people ^ seen)
+        if not (ids := (people & self._directory.changed_ids) | (set() if people is seen else people ^ seen)):
+            return people, view
         before, now = {id: view[id] for id in ids if id in view}, self._directory.part(ids & people)
         if before == now:
             return people, view

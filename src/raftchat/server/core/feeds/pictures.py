@@ -88,8 +88,8 @@ class PictureFeed(DirectoryFeed):
         return self._encoded(dict(map(self._listed.__getitem__, owners)))
 
     def tell_external(self, subscription: Subscription, people: frozenset[int], told: Any) -> Any:
-        if told and told[0] == people and people.isdisjoint(self._changed) and LOGO not in self._changed:
-            return people, told[1]
+        if told and told[0] is people and people.isdisjoint(self._changed) and LOGO not in self._changed:
+            return told
         if (body := self.body(people)) != (told and told[1]):
             subscription.send(PicturesFrame(Raw(body)))
         return people, body
