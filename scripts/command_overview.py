@@ -31,7 +31,7 @@ def source() -> str:
 
 
 def _summary(command: click.Command) -> dict[str, str]:
-    """The argument of `click.Command` from which its line comes. click shortens only `help` to the terminal's width."""
+    """Return the command's summary as an argument of `click.Command`, which shortens `help` but not `short_help`."""
     if command.short_help:
         return {"short_help": command.short_help}
     return {"help": inspect.cleandoc(command.help).partition("\n\n")[0]}

@@ -52,6 +52,6 @@ def _plain(value):
         return value.__reduce__()[1]
     names = getattr(value, "__slots__", None) or vars(value)
     # A session and its account refer to each other, and `removals` only tells a process what to erase.
-    # The last two sort the invites by what a search has found so far.
+    # Which of `_ends` and `_ended` holds an invite depends on when `oldest_ended` was last called.
     left_out = (Session, "account"), (TextRows, "removals"), (Invites, "_ends"), (Invites, "_ended")
     return {name: _plain(getattr(value, name)) for name in names if (type(value), name) not in left_out}

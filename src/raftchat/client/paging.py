@@ -13,7 +13,7 @@ type Pages[T] = AsyncIterator[Iterable[T]]
 
 
 def paged[**P, T](method: Callable[P, Pages[T]]) -> Callable[P, AsyncIterator[T]]:
-    """A page is requested only when the items before it are used up. `pages_of` gives `method` back."""
+    """Make a method that yields pages yield their items. A page is requested only when its first item is needed."""
 
     @functools.wraps(method)
     def items(*args: P.args, **kwargs: P.kwargs) -> AsyncIterator[T]:
@@ -26,6 +26,6 @@ def paged[**P, T](method: Callable[P, Pages[T]]) -> Callable[P, AsyncIterator[T]
 
 
 def pages_of[**P, T](method: Callable[P, AsyncIterator[T]]) -> Callable[P, Pages[T]]:
-    """The call that `paged` has turned into `method`."""
+    """Return the original of a method that is decorated with `paged`. It yields whole pages."""
     pages: Callable[P, Pages[T]] = vars(method)["__wrapped__"]
     return pages

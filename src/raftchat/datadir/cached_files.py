@@ -11,13 +11,13 @@ import struct
 from ctypes import c_long, c_size_t
 
 _OPENAT2, _AT_FDCWD, _RESOLVE_CACHED, _RWF_NOWAIT = c_long(437), c_long(-100), 0x20, 8
-"""The number of this system call is the same on x86-64 and ARM."""
+"""From Linux's headers. They are the same on x86-64 and ARM."""
 _OPEN_HOW = struct.pack("QQQ", os.O_RDONLY | os.O_CLOEXEC, 0, _RESOLVE_CACHED)
 _libc = ctypes.CDLL(None)
 
 
 def read_if_cached(path: str, size_bytes: int) -> bytes | None:
-    """Return a file of this size. None if that would wait for the disk, or fails for any other reason."""
+    """Return the file's content. None if it has another size, if the disk would have to be read, or on an error."""
     fd = _libc.syscall(_OPENAT2, _AT_FDCWD, os.fsencode(path), _OPEN_HOW, c_size_t(len(_OPEN_HOW)))
     if fd < 0:
         return None

@@ -137,7 +137,7 @@ def test_a_damaged_file_is_reported_to_its_peer_and_comes_from_the_other(team: T
 
 @pytest.mark.parametrize("at", [0, 3, 20, 40, 57, 60, 100, 130, 290])
 @pytest.mark.parametrize("fault", ["dies", "flips a bit"])
-def test_a_peer_that_fails_in_the_middle_of_a_batch_costs_no_file(team: Team, fault: str, at: int) -> None:
+def test_a_peer_that_fails_in_the_middle_of_a_batch_causes_no_loss_of_a_file(team: Team, fault: str, at: int) -> None:
     def spoil(peer: int, answer: bytes) -> bytes:
         if peer == 3:
             return answer
@@ -173,6 +173,6 @@ def test_a_file_whose_batch_could_not_be_flushed_stays_missing_until_a_flush_suc
 
 
 @pytest.mark.parametrize("more", ["a", ["../identity"], [1], None])
-def test_a_request_for_more_that_names_no_files_gets_no_answer(team: Team, more: object) -> None:
+def test_a_request_whose_further_files_are_not_a_list_of_digests_gets_no_answer(team: Team, more: object) -> None:
     with pytest.raises(ConnectionError), team.ask(2, {"Want": "file", "Hash": team.digests[0], "More": more}):
         pass

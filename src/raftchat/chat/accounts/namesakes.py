@@ -57,7 +57,10 @@ _WHOLE_NAMES = ("you", "me", "all", "here", "channel", "everyone", "raft-chat", 
 
 
 class Namesakes:
-    """Follows people's names. A change looks only at those whose names resemble the old or the new one."""
+    """Finds the people whose shown name could be mistaken for another's, and keeps that result current.
+
+    After a change, it examines only the people whose names resemble the old or the new one. See `_keys` for a *key*.
+    """
 
     def __init__(self) -> None:
         self.marked: set[int] = set()
@@ -70,7 +73,7 @@ class Namesakes:
         self._reserved: set[str] = set()
 
     def update(self, people: Mapping[int, tuple[str, str] | None], others: Iterable[str] = ()) -> set[int]:
-        """Take the changes of some accounts, and return all that have got or lost their mark.
+        """Apply the changes of some accounts, and return the IDs that were added to or removed from `marked`.
 
         `people`: by ID, the account's name and its display name, which may be empty. None removes the account.
         `others`: all names of the team and of programs.

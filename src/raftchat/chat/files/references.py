@@ -97,7 +97,7 @@ class References:
         return map(_first, groupby((row for row in rows if row[1] != LINK_POSITION), _first))
 
     def size_of(self, digest: str) -> int | None:
-        """None if no message shows the file."""
+        """Return the size of a file in bytes, or None if no message shows it."""
         raw = bytes.fromhex(digest)
         use = next(self._uses.scan(raw), None)
         return None if use is None else next((row[2] for row in self._in_room.scan(*use) if row[1] == raw), None)

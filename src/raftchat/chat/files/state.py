@@ -104,7 +104,7 @@ class Files(TablePart):
         return self._picture_sizes.get(digest)
 
     def size_of(self, digest: str) -> int | None:
-        """None unless the file is a picture, or a message shows it."""
+        """Return the size in bytes of an avatar, an emoji, the logo or a message's file. None for any other file."""
         return self.picture_size(digest) or self.references.size_of(digest)
 
     def shown(self) -> Iterator[str]:

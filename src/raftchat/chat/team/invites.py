@@ -11,12 +11,12 @@ from raftchat.common.multidict import MultiDict
 
 
 class Invites(MutableMapping[str, Invite]):
-    """By the digest of the code, oldest first. An invite that replaces another must have its ID and its creator."""
+    """The invites by the digest of their code, oldest first. A replacement must keep the invite's ID and creator."""
 
     def __init__(self) -> None:
         self._by_digest: dict[str, Invite] = {}
         self._digests: dict[int, str] = {}
-        """By ID."""
+        """The digests, by the invites' IDs."""
         self._by_creator = MultiDict[tuple[int, bool], str]()
         """Digests, oldest first, by `by` and `by_member`. These two decide whether an invite is void."""
         self._by_address = MultiDict[str, str]()
@@ -59,7 +59,7 @@ class Invites(MutableMapping[str, Invite]):
         self._by_creator.discard((invite.by, invite.by_member), digest)
 
     def _unlist(self, digest: str) -> None:
-        """Take an invite out of the indexes of what can change: its end, its address and its rooms."""
+        """Take an invite out of the indexes that a replacement can change: those by end, address and room."""
         invite = self._by_digest[digest]
         at = bisect_left(self._ends, end := (invite.ends_ms, invite.id))
         if self._ends[at : at + 1] == [end]:

@@ -92,7 +92,7 @@ class LocalFiles:
         }
 
     def place(self, temporaries: Mapping[str, str]) -> None:
-        """Name flushed temporary files by their digests, the keys, and flush the directory once. Raises OSError."""
+        """Rename flushed files, given as {digest: temporary path}, and flush the directory once. Raises OSError."""
         for digest, temporary in temporaries.items():
             self.inventory.promise(digest, boot_ms())
             self.store.place(temporary, digest)

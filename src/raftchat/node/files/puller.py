@@ -74,7 +74,7 @@ class Puller:
     def fetch(self, digest: str, source: int = 0, more: Sequence[str] = ()) -> Future[Holding]:
         """Begin to fetch a file, unless that is under way. `source` is asked first. In any thread.
 
-        `more`: files to store as well, as far as they come with it. The result says nothing about them.
+        `more`: further files to ask for in the same request. The result does not tell whether they arrived.
         """
         with self._lock:
             now_s = time.monotonic()
@@ -134,7 +134,8 @@ class Puller:
         try:
             if self._inventory.has(digest) or self._is_repaired(digest):  # An operator may have copied it here.
                 with suppress(OSError):
-                    self._place({})  # Or it belongs to a batch whose flush is under way, or was never reached.
+                    # Or a batch has renamed it, but not flushed the directory. Placing nothing does that.
+                    self._place({})
                     self._inventory.arrived(digest)
                     holding = Holding.STORED
             else:
@@ -190,7 +191,7 @@ class Puller:
     def _fetch_from(self, peer: int, digest: str, more: Sequence[str]) -> bool:
         """False if the peer lacks the first file.
 
-        If the peer fails at a later one, that only ends the batch: the file comes first in the next request.
+        A failure at a later file only ends the batch. That file is then the first of the next request.
         """
         self._store.require_space(0)
         received: dict[str, NewFile] = {}

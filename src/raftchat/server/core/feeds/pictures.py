@@ -60,13 +60,13 @@ class PictureFeed(DirectoryFeed):
         self._listed: dict[int, tuple[str, str]] = {}
         """By owner: the account's name, and its avatar's hash."""
         self._avatars: dict[str, str] = {}
-        """The same, by name."""
+        """The avatars' hashes, by account name."""
         self._stale: set[int] | None = None
         """The owners that `_refresh` must read again. None: all."""
         self._changed: set[int] = set()
-        """The owners that it has read since the last tick."""
+        """The owners that `_refresh` has read since the last tick."""
         self._sent: dict[str, str | None] = {}
-        """For each name that it has read since the last frame: the avatar that sockets know."""
+        """For each name that `_refresh` has read since the last frame: the avatar that the sockets last got."""
         self._is_sent = True
         services.replica.subscribe(self._note_changes, Stage.FIRST, recover=self._outdate)
 
@@ -158,7 +158,7 @@ class PictureFeed(DirectoryFeed):
 
     @cached_property
     def _names(self) -> list[str]:
-        """In the order in which a long list is sent: people who have left come last."""
+        """The names with an avatar, in the order in which a long list is sent: people who have left come last."""
         accounts = self._replica.state.accounts.by_id
         return [self._listed[id][0] for id in sorted(self._listed, key=lambda id: (accounts[id].disabled, id))]
 

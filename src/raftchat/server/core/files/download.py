@@ -28,7 +28,7 @@ class Download(Response):
     def __init__(
         self, services: Services, file: Attachment, *, as_attachment: bool, caching: bytes = _IMMUTABLE
     ) -> None:
-        """`file`: as `readable_file` has just returned it."""
+        """Get `file` from `readable_file` with no wait in between: that check of rights covers the first piece."""
         super().__init__()
         self._checked_index: int | None = services.replica.applied_index
         self._services = services

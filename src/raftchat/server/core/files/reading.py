@@ -29,7 +29,7 @@ class FileReader:
     """For one request. Its methods raise Problem `file_unavailable` or `file_gone`."""
 
     def __init__(self, services: Services, file: Attachment, *, at_once: bool = False) -> None:
-        """`at_once`: a small file may be read without a pause. A loop over many files would then stall the worker."""
+        """`at_once`: read a small cached file without a thread. In a loop over files, that would stall the worker."""
         self._at_once = at_once and file["Size"] <= _AT_ONCE_MAX_BYTES
         self._link = services.link
         self._replica = services.replica
@@ -59,7 +59,7 @@ class FileReader:
         return piece[skipped_bytes : skipped_bytes + len(wanted)]
 
     def _cached_copy(self) -> bytes | None:
-        """None leaves all else to the thread, also the report of damage."""
+        """Return the file if it is small, in memory and intact. If not, a thread reads it and reports any damage."""
         data = read_if_cached(self._path, self._size_bytes) if self._at_once else None
         return data if data and self._is_whole_file(data) else None
 

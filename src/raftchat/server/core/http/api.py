@@ -122,7 +122,7 @@ class Route:
     """Of a lenient write: its own fields that restrict, which it refuses in the query, in any spelling."""
     is_frequent: bool = False
     """A small PUT, PATCH or DELETE whose usual requests skip ASGI (`server/drivers/fast_path/commands.py`). Its handler
-    must return a response with its whole body. The only such GET is that of a file (`downloads.py` beside it)."""
+    must return a response with its whole body. One GET has it too: that of a file (`fast_path/downloads.py`)."""
 
     def __call__[H: Handler](self, handler: H) -> H:
         if self.method not in METHODS or not self.path.startswith("/"):

@@ -71,7 +71,7 @@ def version_of(people: dict[int, Listed]) -> str:
 
 
 class Directory(Feature):
-    """Its attributes are as of the last `refresh`, which renders only the rows that may have changed."""
+    """The list of people. Its attributes are as of the last `refresh`, which renders only rows that may differ."""
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)
@@ -83,15 +83,16 @@ class Directory(Feature):
         self.changed: set[str] = set()
         """The names whose rows have changed. The feed takes them out."""
         self.changed_ids: set[int] = set()
-        """Their accounts, and changed ones that are not listed. The feed takes them out too."""
+        """The IDs of the accounts that have changed, also of those beyond `LISTED_MAX`. The feed empties it."""
         self._replica = services.replica
         self._body: dict[bool, bytes] = {}
         """By whether it is compressed."""
         self._stale: set[int] = set()
+        """The accounts whose rows the next `refresh` must render."""
         self._others: set[str] | None = None
-        """The last `_other_names`. None: the next `refresh` must not be skipped."""
+        """The result of `_other_names` at the last `refresh`. None forces the next one."""
         self._namesakes: Namesakes | None = None
-        """Of all listed accounts. None: their names have not been compared."""
+        """None if the names were not compared: no profile exists, there are too many accounts, or it has failed."""
         services.replica.subscribe(self._note_changes, Stage.FIRST, recover=self._outdate)
 
     def _outdate(self) -> None:
@@ -150,7 +151,7 @@ class Directory(Feature):
             return
         accounts, listed = self._replica.state.accounts.by_id, self.by_id
         ids = {id for id in self._stale if id in listed}
-        # Those who stay are the oldest accounts, and the next ones fill the list up.
+        # The list holds the oldest accounts. Add those that follow the listed ones, as far as it has space.
         ids.update(islice(accounts, len(listed) - sum(id not in accounts for id in ids), LISTED_MAX))
         self._stale = ids | self._compare_names(ids, others)
         for id in sorted(self._stale):
@@ -162,7 +163,7 @@ class Directory(Feature):
             self._body.clear()
 
     def _compare_names(self, ids: set[int], others: set[str]) -> Set[int]:
-        """Follow the names of these accounts. Return the accounts whose mark may have changed."""
+        """Compare these accounts' names with all others. Return the accounts whose `Ambiguous` may have changed."""
         state, before, self._namesakes = self._replica.state, self._namesakes, None
         accounts, flipped = state.accounts.by_id, set[int]()
         # An account that is not listed could have any name. So all are marked unless all can be compared.

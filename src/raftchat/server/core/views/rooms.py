@@ -71,7 +71,7 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
 
 
 def roster_of(services: Services, session: Session | None, key: bytes | None = None) -> Roster:
-    """The enabled accounts that the session sees. `key`: the only room that it will be asked about."""
+    """Return a roster of the enabled accounts that the session sees. With `key`, it is valid for that room only."""
     state = services.replica.state
     accounts, private = state.accounts.by_id, state.access.rooms.get(key or b"")
     seen = services.visibility.people(session)

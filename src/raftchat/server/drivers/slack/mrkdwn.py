@@ -38,7 +38,7 @@ def escaped(text: str) -> str:
 
 
 def is_plain(markdown: str) -> bool:
-    """True only if `to_mrkdwn` would just escape the text, as it does most. That is many times cheaper to find out."""
+    """Whether the text has no sign of markup, so that the much faster `escaped` can replace `to_mrkdwn`."""
     return "://" not in markdown and not _SIGN.search(markdown)
 
 

@@ -131,7 +131,7 @@ def test_a_change_of_one_person_renders_only_their_row(office: Office, monkeypat
     assert [call.args[1].name for call in rendering.call_args_list] == ["yan"] * 3
 
 
-def test_a_full_list_marks_all_display_names_and_a_deletion_makes_room(
+def test_with_more_accounts_than_are_listed_all_display_names_are_ambiguous_until_one_is_deleted(
     office: Office, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def listed() -> dict[str, bool]:

@@ -257,7 +257,7 @@ class Events:
             return self._hidden(room, "message_deleted") | {"deleted_ts": ts, "previous_message": previous}
         if note.what == "mentioned":
             return (served := self._served(room, note.message)) and self._mention(room, served)
-        # The served message would list everybody who has reacted, once for each reaction.
+        # Only the author is needed. Rendering the message would list all its reactions again for each new one.
         if (stored := self._replica.stored_fields(room, note.message)) is None:
             return None
         author = self._shapes.author(stored | {"ID": note.message}).get("user")
