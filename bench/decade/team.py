@@ -125,7 +125,7 @@ class Team:
         self._add(*create_room(self._rooms[0]))
         # Without a record, an account would count as having joined all later rooms.
         for account, session in zip(self._accounts, self._sessions, strict=True):
-            self._add(*set_marks([Mark(account, session, room_name(0), joined=True)]))
+            self._add(*set_marks([Mark(account, session, self._rooms[0].decode(), joined=True)]))
         for key in self._rooms[1:]:
             self._add(*create_room(key))
         self.progress_id = self._post(self._rooms[0], BOT, "Progress: 0")
@@ -155,7 +155,7 @@ class Team:
         assert records == shifts * RECORDS + ACCOUNTS
 
     def _person(self) -> int:
-        return BOT + 1 + int(self._random.random() * (ACCOUNTS - BOT - 1))
+        return BOT + 1 + int(self._random.random() * (len(self._names) - BOT - 1))
 
     def _text(self) -> str:
         return self._texts[int(self._random.random() * _TEXTS)]
@@ -222,9 +222,10 @@ class Team:
                 self._shown[number] |= {"Message": text, "Edited": True}
 
     def _react(self, posts: list[tuple[bytes, int, int]]) -> None:
-        sessions, first = self._sessions, self._random.randrange(BOT + 1, ACCOUNTS - REACTIONS)
-        people = range(first, first + REACTIONS)
-        for (key, number, _), person in zip(self._random.choices(posts, k=REACTIONS), people, strict=True):
+        sessions, count = self._sessions, min(REACTIONS, len(self._names) // 2)
+        first = self._random.randrange(BOT + 1, len(self._names) - count)
+        people = range(first, first + count)
+        for (key, number, _), person in zip(self._random.choices(posts, k=count), people, strict=True):
             account, emoji = self._accounts[person], EMOJI[(number + person % 2) % len(EMOJI)]
             value = {"ID": number, "By": account, "On": True, "Emoji": emoji, "Session": (account, sessions[person])}
             self._add(KIND_REACTION, key, orjson.dumps(value))

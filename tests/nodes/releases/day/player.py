@@ -65,6 +65,9 @@ class Day:
             for _ in range(self.recording.ids.start):
                 assert "Ack" in socket.recv(TIMEOUT_S)
         self.http.delete("/rooms/filler").raise_for_status()
+        self.start_commands()
+
+    def start_commands(self):
         environment = {name: value for name, value in os.environ.items() if not name.startswith("RAFTCHAT_")}
         environment |= {"RAFTCHAT_URL": self.url, "TZ": "UTC", "COLUMNS": "120"}
         server = [*self._python, "-P", Path(__file__).with_name("command_server.py")]
