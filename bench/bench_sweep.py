@@ -1,7 +1,7 @@
 """Lists each route, Slack method, MCP tool, command and client call that outgrows its answer or stalls a worker.
 
-One day is played on a small team and on one of ten times the size. All times are CPU times. A step that is listed gets
-further days to show that it was chance. SWEEP_FOLDER keeps the teams there for the next run.
+The same day is played twice on a small team and twice on one of ten times the size, and as often again if a row has no
+reason. All times are CPU times. SWEEP_FOLDER keeps the teams there for the next run.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import statistics
 from collections.abc import Iterator
-from contextlib import ExitStack
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
@@ -20,15 +20,15 @@ from bench import report
 from bench.decade.build import History
 from bench.scenario import add_figure, run_once
 from bench.sweep import story
-from bench.sweep.player import MeasuredDay, everything
-from bench.sweep.reasons import AS_THE_TEAM, LEFT_OUT, STALLING
+from bench.sweep.player import Measures, everything
+from bench.sweep.reasons import AS_THE_TEAM, LEFT_OUT, STALLING, by_name
 from bench.sweep.team import built
 
 SCALE = 10
 STALL_MAX_S = 0.05
 TOLERANCE, NOISE_S, COMMAND_NOISE_S = 2, 0.003, 0.03
 """A step may cost twice what its answer explains, and this much more. The system counts a command's time coarsely."""
-DAYS_MAX = 3
+ROUNDS_MAX = 2
 BACKGROUND = "work in the background"
 
 
@@ -40,20 +40,7 @@ class Row(NamedTuple):
     step: str
 
 
-def by_name(reasons: dict[str, tuple[str, ...]]) -> dict[str, str]:
-    return {name: reason for reason, names in reasons.items() for name in names}
-
-
-def played(history: History) -> MeasuredDay:
-    with ExitStack() as stack:
-        story.play(day := MeasuredDay(stack, history), {*by_name(LEFT_OUT)})
-    # Only a released node answers a preflight without being told to.
-    assert not (refused := [each for each in day.surprises if "OPTIONS" not in each]), "\n".join(refused)
-    assert everything() - day.reached == by_name(LEFT_OUT).keys(), "add a step to story.py, or a reason to LEFT_OUT"
-    return day
-
-
-def rows_of(small: list[MeasuredDay], large: list[MeasuredDay]) -> Iterator[Row]:
+def rows_of(small: list[Measures], large: list[Measures]) -> Iterator[Row]:
     """Noise only adds time, so a step on the large team counts with its best day."""
     stalling = set()
     for key, title in large[0].titles.items():
@@ -79,9 +66,10 @@ def rows_of(small: list[MeasuredDay], large: list[MeasuredDay]) -> Iterator[Row]
 
 def sweep(teams: list[History]) -> list[Row]:
     small, large = [], []
-    for _ in range(DAYS_MAX):
-        for days, history in zip((small, large), teams, strict=True):
-            days.append(played(history))
+    for _ in range(ROUNDS_MAX):
+        with ProcessPoolExecutor() as pool:
+            days = list(pool.map(story.played, [teams[1], teams[1], teams[0], teams[0]]))
+        large, small = large + days[:2], small + days[2:]
         rows = sorted(rows_of(small, large))
         if all(row.reason for row in rows):
             break

@@ -21,6 +21,7 @@ from websockets.sync.client import connect
 from bench.decade.build import History, linked_copy
 from bench.decade.probe import cpu_s
 from bench.decade.team import ADMIN, token_of
+from bench.sweep.team import wait_until_idle
 from raftchat import __version__
 from raftchat.client import SyncClient
 from raftchat.server.core.feeds.feed import declared_feeds
@@ -32,7 +33,7 @@ from tests.support.command_line import every_command
 from tests.support.plain import NO_TLS
 from tests.support.rest import bearer
 from tests.support.server.socket_mode import Socket
-from tests.support.waiting import later, wait_for
+from tests.support.waiting import later
 from tests.unit.client.calls import CALLS
 
 ROUTES = {route.request: compile_path(route.path)[0] for route, _ in declared_routes()}
@@ -54,6 +55,15 @@ class Cost(NamedTuple):
     answer_bytes: int
 
 
+class Measures(NamedTuple):
+    """Of one day. A step's key is its name, and its number among the steps of that name."""
+
+    costs: dict[tuple[str, int], Cost]
+    titles: dict[tuple[str, int], str]
+    other_stalls: list[tuple[float, str]]
+    """The longest one before each step."""
+
+
 class Step:
     """What is known of a step once it has run. It counts only if it gets a name."""
 
@@ -63,12 +73,8 @@ class Step:
 class MeasuredDay(Day):
     def __init__(self, stack: contextlib.ExitStack, history: History) -> None:
         super().__init__(stack, [sys.executable], __version__, first_id=0)
-        self.costs: dict[tuple[str, int], Cost] = {}
-        """By the step's name, and by how many steps of that name came before."""
-        self.titles: dict[tuple[str, int], str] = {}
+        self.costs, self.titles, self.other_stalls = Measures({}, {}, [])
         self.reached: set[str] = set()
-        self.other_stalls: list[tuple[float, str]] = []
-        """The longest stall before each step."""
         self._turns: Counter[str] = Counter()
         self._is_waiting = False
         self.tokens["boss"] = token_of(ADMIN)
@@ -88,11 +94,8 @@ class MeasuredDay(Day):
         # Some work is done only while somebody listens.
         page = self.socket("boss", PAGE)
         later(lambda: sum(map(len, page)))
-        self.wait_until_idle()
+        wait_until_idle(self.node)
         self._stall_s()
-
-    def wait_until_idle(self) -> None:
-        wait_for("the node is idle", self._is_idle, 10 * TIMEOUT_S)
 
     @contextlib.contextmanager
     def acknowledging(self, url: str) -> Iterator[None]:
@@ -109,11 +112,6 @@ class MeasuredDay(Day):
         """Of the worker and the Raft process's loop. Its other threads work by their own timers, which is noise."""
         raft_ns = Path(f"/proc/{self._processes.raft.pid}/schedstat").read_text().split()[0]
         return cpu_s(self._processes.workers[0].pid) + int(raft_ns) / 1e9
-
-    def _is_idle(self) -> bool:
-        before_s = self._node_cpu_s()
-        time.sleep(1)
-        return self._node_cpu_s() - before_s < 0.05
 
     def _stall_s(self) -> float:
         self._probe.sendall(b"?")

@@ -28,3 +28,7 @@ LEFT_OUT = {
 }
 AS_THE_TEAM = {}
 STALLING = {}
+
+
+def by_name(reasons: dict[str, tuple[str, ...]]) -> dict[str, str]:
+    return {name: reason for reason, names in reasons.items() for name in names}

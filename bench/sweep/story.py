@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 import io
 import re
@@ -10,9 +11,11 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 from urllib.parse import urlencode
 
+from bench.decade.build import History
 from bench.decade.team import name_of, room_name, token_of
-from bench.sweep.player import PAGE, MeasuredClient, MeasuredDay
-from bench.sweep.team import BOSS, POPULAR
+from bench.sweep.player import PAGE, MeasuredClient, MeasuredDay, Measures, everything
+from bench.sweep.reasons import LEFT_OUT, by_name
+from bench.sweep.team import BOSS, POPULAR, wait_until_idle
 from raftchat.client import Client, Refused
 from raftchat.config import Config
 from raftchat.server.drivers.mcp.methods import TOOLS
@@ -31,7 +34,17 @@ BUSY_ROOMS = tuple(map(room_name, (2, 3, 4)))
 SOON = datetime.now(UTC) + timedelta(days=30)
 
 
-def play(day: MeasuredDay, left_out: set[str]) -> None:
+def played(history: History) -> Measures:
+    with contextlib.ExitStack() as stack:
+        play(day := MeasuredDay(stack, history))
+    # The released day expects a preflight to pass without --allow-origins.
+    assert not (refused := [each for each in day.surprises if "OPTIONS" not in each]), "\n".join(refused)
+    unlisted = (everything() - day.reached) ^ by_name(LEFT_OUT).keys()
+    assert not unlisted, f"each needs either a step in {__name__} or a reason in LEFT_OUT: {sorted(unlisted)}"
+    return Measures(day.costs, day.titles, day.other_stalls)
+
+
+def play(day: MeasuredDay) -> None:
     day.tokens["member"] = token_of(2)
     day.begin()
     boss = MeasuredClient(day, "boss")
@@ -42,7 +55,7 @@ def play(day: MeasuredDay, left_out: set[str]) -> None:
     use_tools_and_commands(day, popular)
     look_after_an_account(day, boss)
     serve_as_a_bot(day, boss)
-    make_the_other_calls(day, boss, popular, left_out)
+    make_the_other_calls(day, boss, popular)
     remove_the_largest(day, boss, popular)
 
 
@@ -175,7 +188,7 @@ def serve_as_a_bot(day: MeasuredDay, boss: Any) -> None:
     boss.delete_bot("porter")
 
 
-def make_the_other_calls(day: MeasuredDay, boss: Any, popular: int, left_out: set[str]) -> None:
+def make_the_other_calls(day: MeasuredDay, boss: Any, popular: int) -> None:
     file = boss.upload(b"notes", "notes.txt")
     own = boss.post("hall", f"@all and @{MEMBER}", files=[file]).id
     boss.edit("hall", own, f"@all and @{OTHER}")
@@ -214,7 +227,8 @@ def make_the_other_calls(day: MeasuredDay, boss: Any, popular: int, left_out: se
     boss.remove_node(2)
     for room in (None, "hall"):
         boss.set_retention({"MaxAge": "900d"}, room=room)
-        boss.set_retention({"MaxAge": "1d"}, room=room, dry_run=True)
+        for policy in ({"MaxAge": "1d"}, {"MaxMessages": 10}, {"MaxBytes": "1MiB"}):
+            boss.set_retention(policy, room=room, dry_run=True)
     with day.measured("boss: stream") as step, boss.plain.stream():
         step.name = "client's stream"
 
@@ -226,7 +240,7 @@ def make_the_other_calls(day: MeasuredDay, boss: Any, popular: int, left_out: se
     last = {"delete", "move", "moved", "merge_room", "delete_room", "hand_over", "rename_user", "close"}
     last |= {"delete_user", "delete_user_messages"}
     for name in sorted(CALLS - last):
-        if f"client's {name}" not in day.reached | left_out:
+        if f"client's {name}" not in day.reached | by_name(LEFT_OUT).keys():
             parameters = list(inspect.signature(getattr(Client, name)).parameters.values())[1:]
             try:
                 getattr(boss, name)(*(values[each.name] for each in parameters if each.default is each.empty))
@@ -246,13 +260,13 @@ def remove_the_largest(day: MeasuredDay, boss: Any, popular: int) -> None:
     ada.disable_user("chief")
     ada.hand_over("chief", "ada")
     moved = ada.move("hall", popular, to_room="lobby")
-    day.wait_until_idle()
+    wait_until_idle(day.node)
     ada.moved("hall", popular)
     ada.delete("lobby", moved.id)
     ada.merge_room(merged, "lobby")
-    day.wait_until_idle()
+    wait_until_idle(day.node)
     ada.delete_user_messages("chief")
     day.wait("ada", "/users/chief", lambda chief: not chief.get("DeletingMessages"))
     ada.delete_user("chief", delete_rooms=True)
-    day.wait_until_idle()
+    wait_until_idle(day.node)
     ada.close()

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import shutil
+import time
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from itertools import accumulate
@@ -16,7 +17,7 @@ from pathlib import Path
 
 from bench.decade import team
 from bench.decade.build import History, add_direct_rooms, history_in
-from bench.decade.probe import node_on
+from bench.decade.probe import PATIENCE_S, node_on
 from bench.decade.team import ADMIN, Shown, name_of, room_name, token_of
 from bench.team.team import each
 from raftchat.chat.accounts.account_commands import By
@@ -28,7 +29,9 @@ from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.state import ChatState
 from raftchat.chat.tasks.commands import SetTask
 from raftchat.client import Client
+from tests.support.nodes.cluster import Node
 from tests.support.stand_ins.website import png
+from tests.support.waiting import wait_for
 
 PEOPLE, ROOMS, SHIFTS = 200, 100, 5
 """For each unit of size. A shift has 2,000 messages."""
@@ -102,9 +105,21 @@ def built(folder: Path, size: int) -> History:
         node.start()
         node.wait_ready()
         asyncio.run(_furnish(node.url, size))
+        wait_until_idle(node)
         assert node.stop() == 0
     done.touch()
     return history
+
+
+def wait_until_idle(node: Node) -> None:
+    """Wait for a second in which the log does not grow, as it does while the node posts alerts or moves messages."""
+
+    def is_idle() -> bool:
+        before = node.get("/team/profile").headers["X-Raft-Index"]
+        time.sleep(1)
+        return node.get("/team/profile").headers["X-Raft-Index"] == before
+
+    wait_for("the node is idle", is_idle, PATIENCE_S)
 
 
 async def _furnish(url: str, size: int) -> None:
