@@ -3,6 +3,8 @@ protocol."""
 
 from __future__ import annotations
 
+import asyncio
+from importlib import import_module
 from typing import Annotated, Any
 
 from msgspec import UNSET, UnsetType
@@ -62,6 +64,11 @@ class AddedPasskey(Shape):
     recovery_codes: Annotated[RecoveryList | UnsetType, Rule("Only with the account's first factor.")] = UNSET
 
 
+async def _load_library() -> None:
+    """Import `webauthn` in a thread. In the event loop, that would stall all other requests for 0.1 s."""
+    await asyncio.to_thread(import_module, "webauthn")
+
+
 @api.Route(
     "POST /me/passkeys/options",
     "beginPasskey",
@@ -75,6 +82,7 @@ class AddedPasskey(Shape):
     exclusive=True,
 )
 async def _begin_passkey(services: Services, request: Request) -> Response:
+    await _load_library()
     session, site = await confirmed_login(services, request), site_of(services, request.scope)
     await passkeys.wait_for_key(services)
     options = passkeys.registration_options(services, site, session)
@@ -93,6 +101,7 @@ async def _begin_passkey(services: Services, request: Request) -> Response:
     before_factor=True,
 )
 async def _add_passkey(services: Services, request: Request) -> Response:
+    await _load_library()
     session, new = own_session(request, login=True), await read_shape(request, services.config, NewPasskey)
     site, label = site_of(services, request.scope), new.label or "Passkey"
     credential, challenge = passkeys.verify_registration(services, site, session, new.credential, label)
@@ -133,6 +142,7 @@ async def _remove_passkey(services: Services, request: Request) -> Response:
     access=api.Access.LOGIN,
 )
 async def _begin_login(services: Services, request: Request) -> Response:
+    await _load_library()
     site = site_of(services, request.scope)
     await passkeys.wait_for_key(services)
     return json_response(services, PasskeyOptions(passkeys.login_options(services, site)))
@@ -150,6 +160,7 @@ async def _begin_login(services: Services, request: Request) -> Response:
     access=api.Access.LOGIN,
 )
 async def _log_in(services: Services, request: Request) -> Response:
+    await _load_library()
     answer, agent = (
         (await read_shape(request, services.config, PasskeyLogin)).credential,
         request.headers.get("user-agent", ""),
