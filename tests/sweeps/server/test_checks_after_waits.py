@@ -366,6 +366,25 @@ def test_the_list_of_accounts_is_not_shown_after_a_demotion(scene: Scene, monkey
 
 
 @pytest.mark.parametrize(
+    ("asked", "shown"),
+    [("GET /me/grants", "of yan"), ("GET /users/ada/grants", "of yan"), ("POST /slack/api/users.list", "yan@")],
+)
+def test_a_long_list_shows_nothing_for_administrators_after_a_demotion(scene: Scene, asked: str, shown: str) -> None:
+    scene.send("ada", "POST /users/yan/tokens", {})
+    scene.send("ada", "PUT /users/yan/profile", {"Email": "yan@example.org"})
+    assert shown in scene.send("ada", asked).text
+    with during(scene.worker, Wait.TIME_SLICE, scene.change("demotion", "ada")):
+        assert shown not in scene.send("ada", asked).text
+
+
+def test_the_list_of_grants_leaves_out_an_account_that_is_deleted_meanwhile(scene: Scene) -> None:
+    for name in ("bob", "yan"):
+        scene.send("ada", f"POST /users/{name}/tokens", {})
+    with during(scene.worker, Wait.TIME_SLICE, account_commands.delete(scene.account("bob"), ADMIN)):
+        assert [grant["Description"] for grant in scene.send("ada", "GET /me/grants").json()] == ["API token of yan"]
+
+
+@pytest.mark.parametrize(
     ("wait", "change", "code"),
     [(Wait.BODY, "demotion", "admin_only"), (Wait.READ_ROUND, "revocation", "token_invalid")],
 )

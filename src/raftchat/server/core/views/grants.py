@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from enum import StrEnum
+from itertools import chain
 from typing import Annotated
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, Role, SessionKind
@@ -15,6 +16,7 @@ from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, PERSONAL_KINDS, G
 from raftchat.chat.accounts.grantors import Made, token_of
 from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
+from raftchat.common.steps import Steps
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import ENGLISH, Catalog
 from raftchat.server.core.http import api
@@ -45,21 +47,30 @@ class Grant(Shape):
 
 def grants_of(
     state: ChatState, account: Account, now_ms: float, *, only_own: bool = False, catalog: Catalog = ENGLISH
-) -> list[Grant]:
-    """Newest first, and accounts last. `only_own`: without what only an administrator may revoke."""
-    grants = [*_sign_on(catalog, state, account, now_ms, only_own), *_own(catalog, state, account, now_ms)]
-    grants += _mail(catalog, state, account)
-    grants += _invites(catalog, state, account, now_ms, only_own)
-    grants += _passkeys(catalog, state, account)
+) -> Steps[list[Grant]]:
+    """Newest first, and accounts last. `only_own`: without what only an administrator may revoke.
+
+    An administrator may have thousands. The state can change after each, so the sources iterate over copies.
+    """
+    sources = [
+        _sign_on(catalog, state, account, now_ms, only_own),
+        _own(catalog, state, account, now_ms),
+        _mail(catalog, state, account),
+        _invites(catalog, state, account, now_ms, only_own),
+        _passkeys(catalog, state, account),
+    ]
     if not only_own:
-        grants += (
-            *_links(catalog, state, account, now_ms),
-            *_for_others(catalog, state, account, now_ms),
-            *_mail_server(catalog, state, account),
+        sources += (
+            _links(catalog, state, account, now_ms),
+            _for_others(catalog, state, account, now_ms),
+            _mail_server(catalog, state, account),
         )
-    for grant in grants:
+    grants = []
+    for grant in chain(*sources):
         _note_suspension(state, account, grant)
-    grants = [grant for grant in grants if not only_own or grant.kind is not GrantKind.PASSKEY or grant.suspended]
+        if not only_own or grant.kind is not GrantKind.PASSKEY or grant.suspended:
+            grants.append(grant)
+        yield
     return sorted(grants, key=lambda grant: (grant.kind is not GrantKind.ACCOUNT, grant.created_at or ""), reverse=True)
 
 
@@ -123,13 +134,13 @@ def _mail_server(catalog: Catalog, state: ChatState, account: Account) -> Iterat
 
 def _passkeys(catalog: Catalog, state: ChatState, account: Account) -> Iterator[Grant]:
     """A passkey logs in without the password."""
-    for passkey in () if account.disabled else state.factors.of(account.id).passkeys:
+    for passkey in () if account.disabled else [*state.factors.of(account.id).passkeys]:
         text = described.passkey(catalog, passkey.credential.label)
         yield _grant(GrantKind.PASSKEY, passkey.id, text, passkey.created_ms, _LEAVING)
 
 
 def _own(catalog: Catalog, state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
-    for token in account.sessions.values():
+    for token in [*account.sessions.values()]:
         if token.kind is SessionKind.API and token.expires_ms > now_ms:
             stopped_by = (AccountChange.RESET, *_LEAVING)
             yield _grant(GrantKind.TOKEN, token.id, described.token(catalog, token), token.created_ms, stopped_by)
@@ -139,7 +150,7 @@ def _own(catalog: Catalog, state: ChatState, account: Account, now_ms: float) ->
 
 
 def _invites(catalog: Catalog, state: ChatState, account: Account, now_ms: float, only_own: bool) -> Iterator[Grant]:
-    for invite in state.team.invites.values():
+    for invite in [*state.team.invites.values()]:
         if (
             invite.by == account.id
             and (invite.by_member or not only_own)
@@ -152,7 +163,7 @@ def _invites(catalog: Catalog, state: ChatState, account: Account, now_ms: float
 
 def _links(catalog: Catalog, state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
     accounts = state.accounts
-    for digest, link in state.reset_links.links.items():
+    for digest, link in [*state.reset_links.links.items()]:
         if link.by == account.id and not link.is_own and not state.reset_links.refusal(accounts, digest, now_ms):
             text = catalog.t("Reset link for {name}", name=accounts.by_id[link.account].name)
             yield _grant(GrantKind.RESET_LINK, link.account, text, None, tuple(AccountChange))
@@ -162,7 +173,10 @@ def _for_others(catalog: Catalog, state: ChatState, account: Account, now_ms: fl
     by_id = state.accounts.by_id
     let_in: dict[int, list[Made]] = {}
     urls: dict[int, Grant] = {}
-    for made in state.grantors.rows():
+    for made in [*state.grantors.rows()]:
+        is_gone = made.means is Means.REQUEST_URLS and made.account not in state.bot_endpoints.by_bot
+        if is_gone or made.account not in by_id:
+            continue
         # Tokens that nobody answers for are listed with every administrator.
         is_orphan = made.by not in by_id and made.by not in (LOOPBACK, LOCAL_ADMIN)
         if made.account == account.id or not (account.role is Role.ADMIN if is_orphan else made.by == account.id):
@@ -192,4 +206,5 @@ def _for_others(catalog: Catalog, state: ChatState, account: Account, now_ms: fl
             let_in.setdefault(made.account, []).append(made)
     yield from urls.values()
     for id, rows in let_in.items():
-        yield _grant(GrantKind.ACCOUNT, id, described.admitted(catalog, by_id[id], rows), rows[-1].time_ms)
+        if id in by_id:
+            yield _grant(GrantKind.ACCOUNT, id, described.admitted(catalog, by_id[id], rows), rows[-1].time_ms)

@@ -19,11 +19,12 @@ from raftchat.chat.hooks.commands import remove_hook
 from raftchat.chat.mail.mailboxes import RemoveAddress
 from raftchat.chat.mail.settings import RemoveMail
 from raftchat.chat.team import commands as team
+from raftchat.common.steps import at_once
 from raftchat.languages.catalog import load_catalog
 from raftchat.server.core.access.administration import administrator, cluster_manager
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
-from raftchat.server.core.access.identity import caller_of
+from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import refuse_api_token, require_all_rooms
@@ -31,6 +32,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.grants import Grant, grants_of
 from raftchat.server.drivers.routes.request import own_session, settle_read
 from raftchat.server.drivers.routes.user_admin import admin_and_account
@@ -58,7 +60,11 @@ async def _get_own(services: Services, request: Request) -> Response:
     catalog = await load_catalog(request.query_params.get("language", ""))
     await settle_read(services, request)
     only_own = not session.account.is_admin
-    grants = grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own, catalog=catalog)
+    steps = grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own, catalog=catalog)
+    grants = await TimeSlices(services.clock_s).complete(steps)
+    require_current(services, session)
+    if not only_own and not session.account.is_admin:
+        return await _get_own(services, request)  # The account was demoted meanwhile.
     kept = {GrantKind.PASSKEY}  # Removing one's own passkey takes the password, unless it may be a thief's.
     if only_own and services.config.oidc_disable_leavers:
         kept.add(GrantKind.SIGN_ON)
@@ -81,8 +87,12 @@ async def _get_own(services: Services, request: Request) -> Response:
 async def _get_grants(services: Services, request: Request) -> Response:
     catalog = await load_catalog(request.query_params.get("language", ""))
     _, account = await admin_and_account(services, request)
-    replica = services.replica
-    return json_response(services, grants_of(replica.state, account, replica.log_time_ms, catalog=catalog))
+    replica, caller = services.replica, caller_of(request.scope)
+    steps = grants_of(replica.state, account, replica.log_time_ms, catalog=catalog)
+    grants = await TimeSlices(services.clock_s).complete(steps)
+    require_current(services, caller.session)
+    administrator(services, caller)
+    return json_response(services, grants)
 
 
 @api.Route(
@@ -133,7 +143,8 @@ async def _asked_for(services: Services, request: Request) -> tuple[By | None, G
     caller, id, replica = caller_of(request.scope), request.path_params["id"], services.replica
     refuse_api_token(session := caller.session)
     await services.wait_current()
-    own = [] if session is None else grants_of(replica.state, session.account, replica.log_time_ms, only_own=True)
+    now_ms = replica.log_time_ms
+    own = [] if session is None else at_once(grants_of(replica.state, session.account, now_ms, only_own=True))
     kind, _, number = id.rpartition("-")
     # A passkey is listed only while it is suspended, and its confirmation may be repeated.
     passkeys = () if session is None else replica.state.factors.of(session.account.id).passkeys

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from heapq import nsmallest
+from itertools import batched
 
 from raftchat.chat.team.groups import Group
 from raftchat.server.core.access.rights import require_all_rooms
+from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.drivers.slack import ids, users
 from raftchat.server.drivers.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.drivers.slack.errors import SlackError
@@ -14,6 +16,8 @@ from raftchat.server.drivers.slack.web_api import Call, method
 
 _LISTED_MAX = 2000
 """Without a `limit` Slack lists everybody, and many programs never look for a cursor."""
+_BATCH_SIZE = 50
+"""People who are rendered without a pause."""
 
 
 @method("users.list")
@@ -24,17 +28,20 @@ async def _list(call: Call) -> Json:
         cursor_of(call),
         limit_of(call, _LISTED_MAX, _LISTED_MAX),
     )
-    if (visible := call.services.visibility.people(call.session)) is None:
+    visibility = call.services.visibility
+    if (visible := visibility.people(call.session)) is None:
         accounts, more = known.after(after, limit)
     else:
         seen = [known.by_id[id] for id in visible if known.by_id[id].name > (after or "")]
         accounts, more = nsmallest(limit, seen, key=lambda account: account.name), len(seen) > limit
-    now_s = call.services.time_ms() // 1000
-    return {
-        "members": users.users(call.shapes, accounts),
-        "cache_ts": now_s,
-        **next_cursor(accounts[-1].name if more else None),
-    }
+    rest = {"cache_ts": call.services.time_ms() // 1000, **next_cursor(accounts[-1].name if more else None)}
+    members, slices, read_emails = [], TimeSlices(call.services.clock_s), users.reads_emails(call.shapes)
+    for batch in batched(accounts, _BATCH_SIZE, strict=False):
+        members += users.users(call.shapes, [account for account in batch if account.id in known.by_id])
+        await slices.pause_if_due()
+    if (users.reads_emails(call.shapes), visibility.people(call.session)) != (read_emails, visible):
+        return await _list(call)  # The reader's rights have changed meanwhile.
+    return {"members": members, **rest}
 
 
 @method("users.info")
