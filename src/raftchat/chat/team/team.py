@@ -146,8 +146,8 @@ class Team(Part):
         return _HANDLERS[type(given)](state, entry, given)
 
     def _has_externals(self, state: ChatState, entry: Entry) -> bool:
-        invites = (each for each in self.invites.values() if not each.refusal(state.accounts, entry.time_ms))
-        return any(state.externals.enabled(state)) or any(each.external for each in invites)
+        refusals = (each.refusal(state.accounts, entry.time_ms) for each in self.invites.values() if each.external)
+        return any(state.externals.enabled(state)) or not all(refusals)
 
     @on(LevelRaised)
     def _keep_setup_code(self, state: ChatState, raised: LevelRaised) -> None:

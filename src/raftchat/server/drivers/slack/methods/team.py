@@ -36,8 +36,8 @@ async def _team_info(call: Call) -> Json:
 
 @method("emoji.list")
 async def _emoji(call: Call) -> Json:
-    own = call.services.replica.state.emoji.by_name
-    return {"emoji": {name: f"{call.base_url}/files/{own[name][0]}/{quote(name)}" for name in sorted(own)}}
+    own, url = call.services.replica.state.emoji.by_name, call.base_url
+    return {"emoji": {name: f"{url}/files/{own[name][0]}/{quote(name)}" for name in sorted(own)}}
 
 
 def _name(call: Call) -> str:
