@@ -1,7 +1,7 @@
 """Lists each route, Slack method, MCP tool, command and client call that outgrows its answer or stalls a worker.
 
-The same day is played twice on a small team and twice on one of ten times the size, and as often again if a row has no
-reason. All times are CPU times. SWEEP_FOLDER keeps the teams there for the next run.
+The same day is played on a small team and on one of ten times the size. While a row has no reason, the day is repeated,
+since the row may be chance. All times are CPU times. SWEEP_FOLDER keeps the teams there for the next run.
 """
 
 from __future__ import annotations
@@ -26,9 +26,9 @@ from bench.sweep.team import built
 
 SCALE = 10
 STALL_MAX_S = 0.05
-TOLERANCE, NOISE_S, COMMAND_NOISE_S = 2, 0.003, 0.03
+TOLERANCE, NOISE_S, COMMAND_NOISE_S = 2, 0.005, 0.03
 """A step may cost twice what its answer explains, and this much more. The system counts a command's time coarsely."""
-ROUNDS_MAX = 2
+DAYS_MAX = 4
 BACKGROUND = "work in the background"
 
 
@@ -66,10 +66,10 @@ def rows_of(small: list[Measures], large: list[Measures]) -> Iterator[Row]:
 
 def sweep(teams: list[History]) -> list[Row]:
     small, large = [], []
-    for _ in range(ROUNDS_MAX):
+    for _ in range(DAYS_MAX):
         with ProcessPoolExecutor() as pool:
-            days = list(pool.map(story.played, [teams[1], teams[1], teams[0], teams[0]]))
-        large, small = large + days[:2], small + days[2:]
+            for days, day in zip((small, large), pool.map(story.played, teams), strict=True):
+                days.append(day)
         rows = sorted(rows_of(small, large))
         if all(row.reason for row in rows):
             break

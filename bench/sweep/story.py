@@ -111,6 +111,7 @@ def use_tools_and_commands(day: MeasuredDay, popular: int) -> None:
         *(f"hook urgent hall {hook} drivers", "room set annex --title Old", "room set annex --title New"),
         *("room free-title annex Old", "room merge annex hall", f"user rename {name_of(4)} noor"),
     )
+    wait_until_idle(day.node)
     for number, options in enumerate(("--room hall", f"--own-data {BOSS}")):
         day.run("guest", f"export pages-{number}.zip {options} --data-dir copy")
 
@@ -249,14 +250,16 @@ def make_the_other_calls(day: MeasuredDay, boss: Any, popular: int) -> None:
 
 
 def remove_the_largest(day: MeasuredDay, boss: Any, popular: int) -> None:
-    """The node ends some of these after its answer, so the last steps wait for that."""
+    """The node goes on with these after its answer. That must not count for the next step."""
     ada = MeasuredClient(day, "ada")
     merged, deleted, hidden = BUSY_ROOMS
     boss.set_private(hidden)
     ada.merge_room(merged, "lobby", dry_run=True)
     ada.delete_room(deleted, dry_run=True)
     ada.delete_room(deleted)
+    wait_until_idle(day.node)
     ada.rename_user(BOSS, "chief")
+    wait_until_idle(day.node)
     ada.disable_user("chief")
     ada.hand_over("chief", "ada")
     moved = ada.move("hall", popular, to_room="lobby")

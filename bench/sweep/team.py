@@ -17,7 +17,7 @@ from pathlib import Path
 
 from bench.decade import team
 from bench.decade.build import History, add_direct_rooms, history_in
-from bench.decade.probe import PATIENCE_S, node_on
+from bench.decade.probe import PATIENCE_S, cpu_s, node_on
 from bench.decade.team import ADMIN, Shown, name_of, room_name, token_of
 from bench.team.team import each
 from raftchat.chat.accounts.account_commands import By
@@ -101,7 +101,7 @@ def built(folder: Path, size: int) -> History:
     history = history_in(folder, SHIFTS * size, Team)
     add_direct_rooms(history, PEOPLE * size)
     with contextlib.ExitStack() as stack:
-        stack.callback((node := node_on(history)).kill)
+        stack.callback((node := node_on(history, "--workers", "1")).kill)
         node.start()
         node.wait_ready()
         asyncio.run(_furnish(node.url, size))
@@ -112,12 +112,13 @@ def built(folder: Path, size: int) -> History:
 
 
 def wait_until_idle(node: Node) -> None:
-    """Wait for a second in which the log does not grow, as it does while the node posts alerts or moves messages."""
+    """Wait for a second in which the log does not grow and the worker hardly runs."""
+    worker = node.wait_processes().workers[0].pid
 
     def is_idle() -> bool:
-        before = node.get("/team/profile").headers["X-Raft-Index"]
+        index, before_s = node.get("/team/profile").headers["X-Raft-Index"], cpu_s(worker)
         time.sleep(1)
-        return node.get("/team/profile").headers["X-Raft-Index"] == before
+        return cpu_s(worker) - before_s < 0.06 and node.get("/team/profile").headers["X-Raft-Index"] == index
 
     wait_for("the node is idle", is_idle, PATIENCE_S)
 
