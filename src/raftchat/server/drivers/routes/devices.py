@@ -229,6 +229,7 @@ class _Tests:
     )
     async def test(self, request: Request) -> Response:
         services, session = self._services, _session(request)
+        await protocol.load_library()
         await services.wait_current()
         await load_catalog_for(services.replica.state, session.account.id)
         require_current(services, session)

@@ -28,7 +28,7 @@ from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Report, Verdict
 from raftchat.server.jobs.outgoing.request import Answer, Headers
 from raftchat.server.jobs.push import logins, notification
 from raftchat.server.jobs.push.backlog import DOING, Backlog, Waiting
-from raftchat.server.jobs.push.protocol import TTL_S
+from raftchat.server.jobs.push.protocol import TTL_S, load_library
 
 log = logging.getLogger(__name__)
 
@@ -175,6 +175,7 @@ class Devices(Kind[Device]):
         return text, (login.expires_ms - now_ms) // 1000
 
     async def prepare(self, device: Device) -> None:
+        await load_library()
         account = self._replica.state.accounts.by_id.get(device.account)
         self._badges.pop(device.id, None)
         if account is not None and (session := account.sessions.get(device.session)) is not None:

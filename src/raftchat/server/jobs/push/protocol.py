@@ -5,10 +5,13 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import re
+import sys
 from collections.abc import Callable
 from functools import lru_cache
+from importlib import import_module
 from typing import TYPE_CHECKING
 
 from raftchat.server.jobs.outgoing.request import Headers
@@ -95,6 +98,12 @@ def headers(key: str, origin: str, contact: str, time_ms: int, ttl_s: int = TTL_
         ("TTL", str(ttl_s)),
         ("Urgency", "high"),
     ]
+
+
+async def load_library() -> None:
+    """Import `jwt` in a thread. In the event loop, the first push would stall all requests for 50 ms."""
+    if "jwt" not in sys.modules:
+        await asyncio.to_thread(import_module, "jwt")
 
 
 @lru_cache(maxsize=64)
