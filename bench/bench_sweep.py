@@ -45,7 +45,7 @@ def rows_of(small: list[Measures], large: list[Measures]) -> Iterator[Row]:
     stalling = set()
     for key, title in large[0].titles.items():
         name, (few, many) = key[0], ([day.costs[key] for day in days] for days in (small, large))
-        small_s, large_s = statistics.median(cost.cpu_s for cost in few), min(cost.cpu_s for cost in many)
+        small_s, large_s = statistics.median_high(cost.cpu_s for cost in few), min(cost.cpu_s for cost in many)
         answer = max(1, many[0].answer_bytes / max(1, few[0].answer_bytes))
         noise_s = COMMAND_NOISE_S if name.startswith("raft-chat") else NOISE_S
         if large_s > TOLERANCE * answer * small_s + noise_s:

@@ -26,8 +26,48 @@ LEFT_OUT = {
     "Stops the node.": ("raft-chat recover", "raft-chat restart"),
     "Changes the machine.": ("raft-chat service", "raft-chat service install", "raft-chat service uninstall"),
 }
-AS_THE_TEAM = {}
-STALLING = {}
+"""A name that is neither swept nor listed here fails the benchmark. So does one that is both."""
+
+AS_THE_TEAM = {
+    "Reads the whole data directory.": (
+        *("raft-chat backup", "raft-chat export", "raft-chat import", "raft-chat restore", "raft-chat verify"),
+    ),
+    "A filter that matches little reads all names or records, with pauses.": (
+        *("GET /audit", "GET /me/people", "GET /users"),
+    ),
+    "Looks for unread mentions in each room, with pauses.": ("GET /me/inbox", "MCP's inbox"),
+    "Sums up the unread messages of rooms whose histories grow, with pauses.": (
+        *("GET /me/inbox/rooms", "MCP's unread_rooms"),
+    ),
+    "Similar words and parts of words are looked up in a vocabulary that grows.": ("GET /search", "MCP's search"),
+    "Counts the people of a room that everybody is in.": (
+        *("Slack's conversations.info", "Slack's conversations.members"),
+        *("Slack's conversations.list", "Slack's users.conversations"),
+    ),
+    "Changes each member of a room that everybody is in.": (
+        *("client's add_people", "client's set_private", "client's trash_room"),
+    ),
+    "Begins to rewrite all of an account's messages.": ("raft-chat user rename", "client's rename_user"),
+    "Looks through all tokens and invites for those that an account has made, which are kept by holder.": (
+        *("GET /me/grants", "GET /users/{user}/grants", "client's confirm_grant", "client's revoke_grant"),
+        *("POST /login/reset", "PUT /users/{user}/password", "client's use_reset_link"),
+        *("POST /users/{user}/disable", "client's disable_user"),
+    ),
+    "Ends what the account has made, and takes a bounded first step through all reactions.": (
+        *("DELETE /users/{user}", "client's delete_user", "DELETE /team/bots/{user}", "client's delete_bot"),
+    ),
+    "Compares each address with everybody's.": ("client's mail_invites",),
+    "Its first use imports a library in a thread, which takes longer in a larger worker.": (
+        "POST /me/passkeys/options",
+    ),
+}
+"""These may grow faster than their answers, but no faster than the team."""
+
+STALLING = {
+    "One entry ends all tokens, invites and hooks that the account has made: here 4,500.": (
+        *("client's delete_user", "client's disable_user"),
+    ),
+}
 
 
 def by_name(reasons: dict[str, tuple[str, ...]]) -> dict[str, str]:
