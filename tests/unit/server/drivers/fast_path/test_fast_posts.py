@@ -332,6 +332,16 @@ async def test_a_repeated_post_does_not_delay_posts_without_a_key(team: Team) ->
 
 
 @with_team
+async def test_a_reaction_leaves_with_the_posts_that_arrive_with_it(team: Team) -> None:
+    (posted,) = await team.answers(request())
+    keyless = request(key="none").replace(b"Idempotency-Key: none\r\n", b"")
+    path = f"/rooms/a/messages/{posted['ID']}/reactions/%F0%9F%91%8D"
+    await team.send(keyless, f"PUT {path} HTTP/1.1\r\nHost: chat\r\n{TOKEN}\r\n\r\n".encode(), keyless)
+    await team.worker.settle()
+    assert team.raft.proposals == [1, 3]
+
+
+@with_team
 async def test_a_keyed_post_that_is_removed_with_its_room_before_its_answer_is_posted_again(team: Team) -> None:
     team.raft.commit_at_once = False
     (connection,) = await team.send(request())
