@@ -85,7 +85,7 @@ def _received(frame: memoryview, message: Any) -> None:
 
 def _trace_link(module: Any) -> None:
     link = module.RaftLink
-    _before(link, "_propose", "worker-sends", lambda self, records, *_: (self._batch + 1, len(records)))
+    _before(link, "_begin_batch", "worker-sends", lambda self, records, *_: (self._batch + 1, len(records)))
 
     def accepted(self: Any, body: memoryview) -> tuple[int, int]:
         found = module.frames.decode_accepted(body)

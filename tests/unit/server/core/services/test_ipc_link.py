@@ -18,6 +18,7 @@ from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.core.services.link.pending import PendingPosts
 from raftchat.server.core.services.link.raft_link import Listener, RaftLink
 from tests.support.frame_samples import DEAF
+from tests.support.server.socketless_worker import Transport
 
 Scenario = Callable[[RaftLink, socket.socket], Awaitable[None]]
 
@@ -146,6 +147,19 @@ def test_posts_gather_while_as_many_are_under_way_and_leave_with_those_that_foll
 
     # So long that no test waits for it.
     play(scenario, Config(post_gather_max_ms=100_000))
+
+
+def test_batches_with_and_without_keys_leave_in_one_write_so_that_they_share_a_flush() -> None:
+    async def scenario(link: RaftLink, theirs: socket.socket) -> None:
+        written: list[bytes] = []
+        link._transport = Transport(written.append)
+        key = b"k" * frames.KEY_SIZE_BYTES
+        for record, other in ((b"a", key), (b"b", b""), (b"c", key)):
+            link.propose(record, lambda _: None, other)
+        await run_loop()
+        assert written == [frames.encode_propose(1, [b"b"]) + frames.encode_propose_keyed(2, [b"a", b"c"], [key, key])]
+
+    play(scenario, Config())
 
 
 async def lone_posts(link: RaftLink, theirs: socket.socket) -> None:

@@ -142,11 +142,15 @@ cdef class PostLink:
         return number
 
     cpdef _propose(self, list records, list waiting, list others, Py_ssize_t size_bytes):
+        frame = self._begin_batch(records, waiting, others, size_bytes)
+        if self.connected:
+            self._transport.write(frame)
+
+    cpdef bytes _begin_batch(self, list records, list waiting, list others, Py_ssize_t size_bytes):
         number = self._add_pending(waiting, size_bytes)
         if others[0]:
             self._keyed_batches[number] = records, others
-        if self.connected:
-            self._transport.write(_propose_frame(self._batch, records, others))
+        return _propose_frame(self._batch, records, others)
 
     def data_received(self, bytes data not None):
         cdef Py_ssize_t in_flight = self._in_flight(), taken = 0

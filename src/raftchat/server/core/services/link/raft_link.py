@@ -401,8 +401,9 @@ class RaftLink(PostLink, asyncio.Protocol):
             else:
                 self._carried += len(catching_up)
                 waiting[-1] = _Carrier(waiting[-1], partial(self._end_wait, catching_up, self._deadline_ms()))
-        for batch in batches:
-            self._propose(*batch)
+        if batches:
+            # Batches that arrive in one read share their round of replication and their flush.
+            self._send(b"".join([self._begin_batch(*batch) for batch in batches]))
 
     def _batches(
         self, size_bytes: int, records: list[bytes], waiting: list[Callable[[Outcome], None]], others: list[bytes]
