@@ -57,7 +57,7 @@ OTHERS = {"postgres": POSTGRES, "etcd": ETCD, "nats": NATS, "floor": FLOOR}
 AIMS: dict[tuple[str, str], dict[int, float]] = {
     ("posts", POSTGRES): {1: 1, BUSY: 3},
     ("replies", POSTGRES): {1: 0.8, BUSY: 1.5},
-    ("mixed", POSTGRES): {1: 0.6, BUSY: 1},
+    ("mixed", POSTGRES): {1: 0.6, BUSY: 1.3},
     ("posts", ETCD): {1: 1.2, 8: 2, BUSY: 3.5},
 }
 """By the number of connections: the multiple of the other system's rate that we aim at."""
