@@ -23,7 +23,7 @@ _MESSAGE = (
     "RoomName Room Private ID PostedAt EditedAt User Message ReplyTo Thread ThreadOnly Replies LastReplyID Pinned Guest"
     " Hook Mentions Reactions Files Namesakes Call Reminder FirstMessage LinkPreview Poll ByAssistant Bot BuiltInCall"
     f" Task SavedBy FollowedBy UnfollowedBy KeepUnread Scheduled PreviewRequested Confirm Urgent NotUrgent Post"
-    f" {_OF_BOTS}"
+    f" Moved NoAccount {_OF_BOTS}"
 )
 _ROOM = (
     "Room Kind Private Notes Note Topic Retention RetentionByOwner Creator ArchivedByCreator Owners Members"
@@ -42,6 +42,7 @@ _USED = {
         "Hook": "ID Icon IconURL Mail",
         "Reactions": "Emoji Users Count",
         "Reminder": "RoomName ID",
+        "Moved": "ID PostedAt",
         "Task": "State Assignee By",
         "FirstMessage": "Gone PostedAt",
         "LinkPreview": "URL Host Title Description Picture",

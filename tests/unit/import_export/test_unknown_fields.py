@@ -2,6 +2,8 @@
 
 import pytest
 
+from raftchat.chat.messages.message import MEMBERS
+from raftchat.import_export.jsonl_fields import MESSAGE_FIELDS
 from tests.support.storage.exports import Outcome, lines, said, slack, ts
 from tests.unit.import_export.mattermost import bulk, channel, line, post, team
 
@@ -57,3 +59,15 @@ def test_jsonl_import_names_unknown_fields_of_messages_and_of_nested_objects(tmp
     )
     nested = {f"{each}.made_up" for each in ("SignOn", "Hook", "Files", "Reactions", "Room", "Post")}
     assert fields_in(Outcome(tmp_path, ("jsonl", path))) == nested | {"Members.Ownr", "Attachments", "Offset"}
+
+
+def test_jsonl_import_does_not_name_the_fields_of_a_moved_message_because_it_keeps_them(tmp_path):
+    post = {"RoomName": "ops", "PostedAt": "2020-01-02T00:00:00Z", "User": "zoe", "Message": "hi", "NoAccount": True}
+    moved = {"PostedAt": "2020-01-01T00:00:00.000Z"}
+    path = lines(tmp_path / "team.jsonl", {"Account": "zoe"}, post | {"Moved": {"ID": 7, **moved, **NEW}})
+    out = Outcome(tmp_path, ("jsonl", path))
+    assert (out.column("Moved"), out.column("NoAccount"), fields_in(out)) == ([moved], [True], {"Moved.made_up"})
+
+
+def test_jsonl_import_knows_each_field_that_a_message_can_store():
+    assert MEMBERS.keys() - MESSAGE_FIELDS == set()
