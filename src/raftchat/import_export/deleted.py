@@ -71,7 +71,7 @@ class Overlaps:
     def _lacks(self, old: int, new: int) -> list[Doubtful]:
         """Return the messages of `old` that `new` covers and lacks."""
         rooms = self._same_rooms(old, new)
-        shared = [each for each in self._staging.shared(old, new) if rooms.get(each.room) == each.other_room]
+        shared = [each for room, other in rooms.items() if (each := self._staging.shared((old, room), (new, other)))]
         if not shared:
             return []
         kind = self._kinds[new]

@@ -9,8 +9,10 @@ from __future__ import annotations
 import os
 import sqlite3
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
-from itertools import islice
+from itertools import groupby, islice, permutations
+from operator import itemgetter
 from typing import Any, Literal, NamedTuple
 
 import msgspec
@@ -68,7 +70,9 @@ CREATE TABLE IF NOT EXISTS lacked (
     source INTEGER, room TEXT, ref TEXT, archive INTEGER, has_day INTEGER, PRIMARY KEY (source, room, ref, archive)
 );
 """
-_SAME_MESSAGE = "messages a JOIN messages b ON a.time_ms = b.time_ms AND a.user = b.user AND a.source != b.source"
+_IN_SEVERAL = "FROM messages GROUP BY time_ms, user HAVING min(source) < max(source)"
+"""Each time and author that several exports have. A join would compare each pair of the messages with one time."""
+_OF_ROOM = "FROM messages WHERE source = ? AND room = ?"
 _ONE_MESSAGE = "WHERE source = ? AND room = ? AND ref = ?"
 _NO_DAY = "it has no file for that conversation and day"
 DAY_MS = 86_400_000
@@ -91,8 +95,6 @@ class Doubtful(NamedTuple):
 class Shared(NamedTuple):
     """The messages of equal time and author in a room of one export and a room of another."""
 
-    room: str
-    other_room: str
     first_ms: int
     last_ms: int
     has_same_refs: bool
@@ -273,13 +275,21 @@ class Staging:
 
     def sources_with_equal_times(self) -> list[tuple[int, int]]:
         """Return the pairs of exports that may share a message, in both orders."""
-        return self._db.execute(f"SELECT DISTINCT a.source, b.source FROM {_SAME_MESSAGE} ORDER BY 1, 2").fetchall()
+        rows = self._db.execute(f"SELECT DISTINCT group_concat(DISTINCT source) {_IN_SEVERAL}")
+        return sorted({(int(one), int(other)) for (found,) in rows for one, other in permutations(found.split(","), 2)})
 
-    def shared(self, source: int, other: int) -> list[Shared]:
-        same = "total(a.ref = b.ref AND a.ref NOT LIKE 'line %') >= min(count(DISTINCT a.ref), count(DISTINCT b.ref))"
-        columns = f"a.room, b.room, min(a.time_ms), max(a.time_ms), {same}, max(a.rowid)"
-        query = f"SELECT {columns} FROM {_SAME_MESSAGE} WHERE +a.source = ? AND +b.source = ? GROUP BY 1, 2"
-        return [Shared(*row) for row in self._db.execute(query, (source, other))]
+    def shared(self, room: tuple[int, str], other: tuple[int, str]) -> Shared | None:
+        """Describe the messages of `room` for which `other` has one of equal time and author. None: there are none."""
+        query = f"SELECT count(*), min(time_ms), max(time_ms), max(rowid) {_OF_ROOM}"
+        # The plus keeps SQLite from searching by time, which would read the messages of all other rooms too.
+        query += f" AND (+time_ms, user) IN (SELECT time_ms, user {_OF_ROOM})"
+        count, first_ms, last_ms, last_row = self._db.execute(query, (*room, *other)).fetchone()
+        if not count:
+            return None
+        least = min(count, self._db.execute(query, (*other, *room)).fetchone()[0])
+        refs = f"SELECT ref, time_ms, user {_OF_ROOM} AND ref NOT LIKE 'line %'"
+        (same,) = self._db.execute(f"SELECT count(*) FROM ({refs} INTERSECT {refs})", (*room, *other)).fetchone()
+        return Shared(first_ms, last_ms, same >= least, last_row)
 
     def shared_authors(self) -> dict[tuple[int, int, str], bool]:
         """For two exports and a name: whether their accounts of that name wrote a message that both have.
@@ -287,26 +297,31 @@ class Staging:
         False: only one of them did, because the other was created later.
         """
         found: dict[tuple[int, int, str], bool] = {}
-        query = f"SELECT a.source, b.source, a.user, a.body, b.body FROM {_SAME_MESSAGE}"
-        for source, other, user, *bodies in self._db.execute(query):
-            one, two = map(_message, bodies)
-            by_account = {not (each.by_namesake or each.guest or each.hook) for each in (one, two)}
-            if one.text == two.text and True in by_account:
-                found[source, other, user] = found.get((source, other, user), True) and False not in by_account
+        query = "SELECT time_ms, user, source, body FROM messages"
+        query += f" WHERE (+time_ms, user) IN (SELECT time_ms, user {_IN_SEVERAL}) ORDER BY time_ms, user"
+        for (_, user), rows in groupby(self._db.execute(query), itemgetter(0, 1)):
+            by_text: dict[str, set[tuple[int, bool]]] = defaultdict(set)
+            for _, _, source, body in rows:
+                message = _message(body)
+                by_text[message.text].add((source, not (message.by_namesake or message.guest or message.hook)))
+            for copies in by_text.values():
+                for (source, by_account), (other, by_other_account) in permutations(copies, 2):
+                    if source != other and (by_account or by_other_account):
+                        key = source, other, user
+                        found[key] = found.get(key, True) and by_account and by_other_account
         return found
 
     def only_in(
         self, room: tuple[int, str], other: tuple[int, str], by: Literal["ref", "time_ms"]
     ) -> Iterator[tuple[str, int, int, str]]:
         """Yield `ref`, time, place and description of each message in `room` that `other` lacks, compared `by` that."""
-        query = "SELECT {} FROM messages WHERE source = ? AND room = ?"
-        query = f"{query.format('ref, time_ms, rowid, user')} AND {by} NOT IN ({query.format(by)})"
+        query = f"SELECT ref, time_ms, rowid, user {_OF_ROOM} AND {by} NOT IN (SELECT {by} {_OF_ROOM})"
         for ref, time_ms, row, user in self._db.execute(query, (*room, *other)):
             yield ref, time_ms, row, _where(room[1], time_ms, user)
 
     def days(self, source: int, room: str) -> set[int]:
         """Return the days since 1970 on which a room has messages."""
-        query = f"SELECT DISTINCT time_ms / {DAY_MS} FROM messages WHERE source = ? AND room = ?"
+        query = f"SELECT DISTINCT time_ms / {DAY_MS} {_OF_ROOM}"
         return {day for (day,) in self._db.execute(query, (source, room))}
 
     def ends_with_newest(self, source: int) -> bool:
@@ -354,12 +369,12 @@ class Staging:
 
     def last_authors(self, source: int, room: str) -> list[str]:
         """The people who wrote in a room, the last one first."""
-        query = "SELECT user, body FROM messages WHERE source = ? AND room = ? ORDER BY time_ms DESC, rowid DESC"
+        query = f"SELECT user, body {_OF_ROOM} ORDER BY time_ms DESC, rowid DESC"
         rows = self._db.execute(query, (source, room))
         return list(dict.fromkeys(user for user, body in rows if _message(body).hook is None))
 
     def share_a_message(self, room: tuple[int, str], other: tuple[int, str]) -> bool:
-        query = "SELECT time_ms, user FROM messages WHERE source = ? AND room = ?"
+        query = f"SELECT time_ms, user {_OF_ROOM}"
         return self._db.execute(f"{query} INTERSECT {query} LIMIT 1", (*room, *other)).fetchone() is not None
 
     def parents(self) -> set[Ref]:

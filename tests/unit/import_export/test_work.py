@@ -40,16 +40,18 @@ def test_report_names_a_reaction_that_the_state_refuses(tmp_path, monkeypatch):
     assert reported(out, "reaction: planted") == ["🎉 by ada to a, 2020-01-01T00:00:00.000Z, ada"]
 
 
-def test_import_does_not_compare_the_messages_of_one_export_that_have_the_same_time(tmp_path, monkeypatch):
+@pytest.mark.parametrize("exports", [1, 2])
+def test_import_does_not_compare_each_pair_of_messages_that_have_the_same_time(tmp_path, monkeypatch, exports):
     steps, connect = Counter(), sqlite3.connect
 
     def counting(path):
-        (database := connect(path)).set_progress_handler(lambda: steps.update(hundreds=1), 100)
+        (database := connect(path)).set_progress_handler(lambda: steps.update([count]), 100)
         return database
 
     monkeypatch.setattr(sqlite3, "connect", counting)
-    imported(tmp_path / "data", team(tmp_path, 200))
-    assert 0 < 100 * steps["hundreds"] < 200 * 200
+    for count in (50, 200):
+        assert imported(tmp_path / str(count), *[team(tmp_path, count)] * exports).counts.messages == count
+    assert 0 < steps[200] < 5 * steps[50]
 
 
 def test_import_flushes_the_names_of_its_files_together_before_it_notes_them_as_stored(tmp_path, monkeypatch):
