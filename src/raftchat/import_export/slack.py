@@ -312,7 +312,8 @@ class SlackReader:
             previews = [one for one in attachments if _is_preview(one)]
             attachments = [one for one in attachments if not _is_preview(one)]
         attachments = list(slack_forwards.flattened(attachments)) if attachments else []
-        content = {**event, "attachments": list(map(slack_forwards.as_quote, attachments))}
+        quotes = list(map(slack_forwards.as_quote, attachments))
+        content = event | {"attachments": quotes} if "attachments" in event else event
         message = Message(room, ts, _ms(ts), user, markdown_of(content, self._names, self._links.names))
         if is_bot and has_controls(event):
             yield Loss("buttons and menus of a bot's message: only their text is kept", where)

@@ -28,7 +28,7 @@ from raftchat.slack_text.mrkdwn import (
     unescaped,
     url_of,
 )
-from raftchat.slack_text.text_block import mrkdwn_in
+from raftchat.slack_text.text_block import TEXT_BLOCK, mrkdwn_in
 
 _DEPTH_MAX = 24
 """Of objects and arrays. Deeper ones keep their words, but not their form."""
@@ -74,6 +74,15 @@ def text_of(value: Any, reading: Reading, depth: int = 0, between: str = "\n") -
     if isinstance(value, list):
         return joined((text_of(each, reading, depth + 1) for each in value), between)
     return _block(value, reading, depth + 1)
+
+
+def paragraph_of(blocks: Any, reading: Reading) -> str:
+    """As `text_of`, if the blocks are one paragraph of rich text, as most that people type are. Otherwise empty."""
+    match blocks:
+        case [{"type": "rich_text", "block_id": str(id), "elements": [{"type": "rich_text_section"} as only]} as block]:
+            if id != TEXT_BLOCK and len(block) == 3 and only.keys() == {"type", "elements"}:
+                return joined([_rich(only, reading, depth=3)])
+    return ""
 
 
 def has_unknown(blocks: Any) -> bool:

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from raftchat.slack_text.blocks import has_unknown, text_of
+from raftchat.slack_text.blocks import has_unknown, paragraph_of, text_of
 from raftchat.slack_text.markdown import bold, finished, joined, link, quoted
 from raftchat.slack_text.mrkdwn import Part, Reading, from_plain, from_unformatted, parts_of, string_of, url_of
 
@@ -22,6 +22,7 @@ FIELDS = (
     *("blocks", "attachments", "fallback"),
 )
 """All that `converted` reads of a payload, in the order in which it is shown."""
+_UNUSUAL_FIELDS = frozenset(FIELDS) - {"type", "text", "blocks"}
 _COLORS = {"good": "🟢", "warning": "🟡", "danger": "🔴"}
 _APPRISE_TYPES = {"success": "🟢", "warning": "🟡", "failure": "🔴"}
 _HUES = ((18, "🔴"), (40, "🟠"), (70, "🟡"), (175, "🟢"), (255, "🔵"), (325, "🟣"), (360, "🔴"))
@@ -55,6 +56,11 @@ def markdown_of(
     payload: Part, users: Mapping[str, str] | None = None, channels: Mapping[str, str] | None = None
 ) -> str:
     """Convert a message of an export. Its mentions are references already, so a typed `@here` is text."""
+    if payload.get("type") == "message" and _UNUSUAL_FIELDS.isdisjoint(payload):
+        # Most messages end here. Their `text` only repeats the paragraph, and nobody asks for its mentions.
+        reading = Reading(users or {}, channels or {})
+        if (paragraph := paragraph_of(payload.get("blocks"), reading)).strip("-\n") and not reading.is_incomplete:
+            return finished(paragraph)
     return converted({"link_names": False, **payload}, users, channels).markdown
 
 

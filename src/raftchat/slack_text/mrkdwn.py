@@ -87,7 +87,7 @@ class Reading(Struct):
 def string_of(value: Any) -> str:
     """A member that should be a string, without control characters. Empty for null, arrays and objects."""
     if isinstance(value, str):
-        return _CONTROL.sub("", value)
+        return value if value.isprintable() else _CONTROL.sub("", value)
     return str(value).lower() if isinstance(value, int | float) else ""
 
 

@@ -5,10 +5,12 @@ from __future__ import annotations
 import json
 import re
 from typing import Any
+from unittest import mock
 
 import pytest
 
 from raftchat.chat.conversation.mentions import mentions_in
+from raftchat.slack_text import message
 from raftchat.slack_text.message import converted, markdown_of
 from tests.support.stand_ins.slack_senders import mrkdwn, plain
 
@@ -176,3 +178,35 @@ def test_forwarded_text_mentions_nobody(payload: dict[str, Any]) -> None:
 def test_an_at_sign_is_escaped_only_where_it_could_mention() -> None:
     text = "@all z@a.example a @ b `@all` https://a.example/@all"
     assert markdown_of({"text": text}) == "\\" + text
+
+
+def typed(*spans: Any, **members: Any) -> dict[str, Any]:
+    """A message as Slack's export has it."""
+    return {"type": "message", "text": "notice", "blocks": [rich(*spans) | {"block_id": "x"} | members]}
+
+
+WORDS = {"type": "text", "text": " a *b* @c\n"}
+
+
+@pytest.mark.parametrize(
+    ("payload", "is_one_paragraph"),
+    [
+        (typed(WORDS), True),
+        (typed(WORDS | {"style": {"bold": True}}, {"type": "user", "user_id": "U1"}, 7), True),
+        (typed({"type": "link", "url": "https://a.example/"}, {"type": "text", "text": "b"}), True),
+        (typed(WORDS | {"text": "---"}), False),
+        (typed(WORDS | {"text": " "}), False),
+        (typed(WORDS, {"type": "tag", "block": {"type": "of_next_year"}}), False),
+        (typed(WORDS, block_id="=text"), False),
+        (typed(WORDS, title="more"), False),
+        (typed(elements=[{"type": "rich_text_section", "elements": [WORDS], "title": "more"}]), False),
+        (typed(WORDS) | {"type": "failure"}, False),
+        (typed(WORDS) | {"attachments": ["more"]}, False),
+    ],
+)
+def test_one_typed_paragraph_skips_the_general_conversion_and_reads_the_same(
+    monkeypatch: pytest.MonkeyPatch, payload: dict[str, Any], is_one_paragraph: bool
+) -> None:
+    monkeypatch.setattr(message, "converted", general := mock.Mock(wraps=converted))
+    assert markdown_of(payload, {"U1": "zoe"}) == converted({"link_names": False, **payload}, {"U1": "zoe"}).markdown
+    assert general.called != is_one_paragraph
