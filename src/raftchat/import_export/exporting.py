@@ -8,11 +8,11 @@ import os
 import shutil
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing
+from contextlib import ExitStack, closing, suppress
 from functools import cache, lru_cache, partial
 from operator import itemgetter
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import IO, Any, NamedTuple
 
 import orjson
 
@@ -48,6 +48,8 @@ _BATCH_ENTRIES_MAX = 8192
 _BATCH_BYTES = 4 << 20
 """The messages of one stretch of the log are rendered together. It has about this size, if they are of average size."""
 _NAMES_CACHED_MAX = 1 << 16
+_UNFLUSHED_MAX = 64
+"""Files that are written before the first is flushed. They then share one commit of the file system's journal."""
 
 
 class Written(NamedTuple):
@@ -173,9 +175,12 @@ def _write(writer: _Export, destination: str, on_progress: OnProgress, after: in
                 file.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
             file.flush()
             os.fsync(file)
+        writer.flush_files()
         if files_folder(destination).exists():
             sync_directory(str(files_folder(destination)))
     except BaseException:
+        with suppress(OSError):
+            writer.close_files()
         shutil.rmtree(files_folder(destination), ignore_errors=True)
         Path(destination + ".tmp").unlink(missing_ok=True)
         raise
@@ -212,6 +217,7 @@ class _Export:
         """The messages so far that were left out because they wait for a purge."""
         self.left_out = left_out_of(state) if self._is_whole else {}
         self._copied: set[str] = set()
+        self._unflushed: list[IO[bytes]] = []
         self.missing: list[str] = []
 
     def counts(self) -> Counts:
@@ -360,12 +366,25 @@ class _Export:
         if digest not in self._copied:
             if not self._copied:
                 self._folder.mkdir(0o700, exist_ok=True)
-            with open(os.path.join(self._folder, digest), "wb") as target:
-                if self._files.copy(digest, target):
-                    target.flush()
-                    os.fsync(target)
-                    self._copied.add(digest)
-                else:
-                    os.unlink(target.name)
-                    self.missing.append(what)
+            if len(self._unflushed) >= _UNFLUSHED_MAX:
+                self.flush_files()
+            self._unflushed.append(target := open(os.path.join(self._folder, digest), "wb"))  # noqa: SIM115
+            if self._files.copy(digest, target):
+                target.flush()
+                self._copied.add(digest)
+            else:
+                self._unflushed.pop().close()
+                os.unlink(target.name)
+                self.missing.append(what)
         return f"{self._folder.name}/{digest}"
+
+    def flush_files(self) -> None:
+        """Make the bytes of the copied files durable."""
+        for file in self._unflushed:
+            os.fsync(file)
+        self.close_files()
+
+    def close_files(self) -> None:
+        with ExitStack() as stack:  # It closes all, also if one fails.
+            while self._unflushed:
+                stack.enter_context(self._unflushed.pop())

@@ -1,8 +1,10 @@
 """Imports and exports work in batches. These tests count that work, and check the edges of the batches."""
 
 import json
+import os
 import sqlite3
 from collections import Counter
+from pathlib import Path
 from unittest import mock
 
 import pytest
@@ -13,7 +15,7 @@ from raftchat.chat.conversation.commands import KIND_REACTION
 from raftchat.datadir.file_store import FileStore
 from raftchat.import_export import exporting
 from raftchat.import_export.exporting import export
-from tests.support.storage.exports import Outcome, imported, lines
+from tests.support.storage.exports import Outcome, exported, imported, lines
 from tests.unit.import_export.outcomes import replace_command, reported
 
 REACTIONS = [{"Emoji": "🎉", "Users": ["ada"]}]
@@ -85,3 +87,19 @@ def test_export_renders_a_rooms_messages_together_and_keeps_their_order(tmp_path
     head, *found = map(json.loads, path.read_text().splitlines())
     assert [line["Message"] for line in found if "Message" in line] == [str(n) for n in range(3, 12)]
     assert (head["Messages"], render.call_count) == (9, renderings)
+
+
+def test_export_flushes_its_files_in_batches_and_all_before_it_gets_its_name(tmp_path, monkeypatch):
+    for name in "xyz":
+        (tmp_path / name).write_text(name)
+    imported(tmp_path / "data", team(tmp_path, 1, Files=[{"Path": name} for name in "xyz"]))
+    flushed = []
+
+    def fsync(file):
+        if not isinstance(file, int) and (path := Path(file.name)).parent.name == "team.files":
+            flushed.append((path.read_text(), len(os.listdir(path.parent)), path.parent.with_suffix(".jsonl").exists()))
+
+    monkeypatch.setattr(exporting, "_UNFLUSHED_MAX", 2)
+    monkeypatch.setattr(os, "fsync", fsync)
+    exported(tmp_path / "data")
+    assert flushed == [("x", 2, False), ("y", 2, False), ("z", 3, False)]
