@@ -34,6 +34,7 @@ from raftchat.chat.state import ChatState
 from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.datadir import segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
+from raftchat.datadir.file_store import UNFLUSHED_MAX
 from raftchat.datadir.files import sync_directory
 from raftchat.import_export.exported_files import NO_ACCESS, BucketAccess, ExportedFiles
 from raftchat.import_export.jsonl import VERSION
@@ -48,8 +49,6 @@ _BATCH_ENTRIES_MAX = 8192
 _BATCH_BYTES = 4 << 20
 """The messages of one stretch of the log are rendered together. It has about this size, if they are of average size."""
 _NAMES_CACHED_MAX = 1 << 16
-_UNFLUSHED_MAX = 64
-"""Files that are written before the first is flushed. They then share one commit of the file system's journal."""
 
 
 class Written(NamedTuple):
@@ -366,7 +365,7 @@ class _Export:
         if digest not in self._copied:
             if not self._copied:
                 self._folder.mkdir(0o700, exist_ok=True)
-            if len(self._unflushed) >= _UNFLUSHED_MAX:
+            if len(self._unflushed) >= UNFLUSHED_MAX:
                 self.flush_files()
             self._unflushed.append(target := open(os.path.join(self._folder, digest), "wb"))  # noqa: SIM115
             if self._files.copy(digest, target):

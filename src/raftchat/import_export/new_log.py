@@ -71,6 +71,7 @@ class NewLog:
                     self._reader.add_segment(segment.sequence, segment.base_index)
             self._sequence = self._log.active_sequence
         advance_spilling(self.state, self._reader, self.last_index, self._directory)
+        self._reader.drop_prefix(self.last_index)  # Or each page of the log would stay mapped a second time.
         for index, what, where in self._unchecked:
             if refusal := self.state.refusal(index):
                 self._lose(f"{what}: {refusal}", where)

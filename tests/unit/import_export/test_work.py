@@ -1,9 +1,11 @@
 """Imports and exports work in batches. These tests count that work, and check the edges of the batches."""
 
 import json
+import math
 import os
 import sqlite3
 from collections import Counter
+from contextlib import closing
 from pathlib import Path
 from unittest import mock
 
@@ -12,10 +14,14 @@ import pytest
 from raftchat.backup import spill
 from raftchat.chat import state
 from raftchat.chat.conversation.commands import KIND_REACTION
-from raftchat.datadir.file_store import FileStore
-from raftchat.import_export import exporting
+from raftchat.chat.messages.message import encode_post
+from raftchat.config import Config
+from raftchat.datadir import file_store
+from raftchat.datadir.file_store import FileStore, NewFile
+from raftchat.import_export import exporting, staging
 from raftchat.import_export.exporting import export
-from tests.support.storage.exports import Outcome, exported, imported, lines
+from raftchat.import_export.new_log import NewLog
+from tests.support.storage.exports import SEGMENT_SIZE_BYTES, Outcome, exported, imported, lines
 from tests.unit.import_export.outcomes import replace_command, reported
 
 REACTIONS = [{"Emoji": "🎉", "Users": ["ada"]}]
@@ -56,20 +62,51 @@ def test_import_does_not_compare_each_pair_of_messages_that_have_the_same_time(t
     assert 0 < steps[200] < 5 * steps[50]
 
 
-def test_import_flushes_the_names_of_its_files_together_before_it_notes_them_as_stored(tmp_path, monkeypatch):
+def files_in(folder, names):
+    for name in names:
+        (folder / name).write_text(name)
+    return [{"Path": name} for name in names]
+
+
+def test_import_flushes_its_files_in_batches_and_all_before_it_notes_them_as_stored(tmp_path, monkeypatch):
     events, connect = [], sqlite3.connect
 
     def tracing(path):
         (database := connect(path)).set_trace_callback(lambda statement: events.append(statement[:17]))
         return database
 
+    def note(owner, name):
+        unnoted = getattr(owner, name)
+        monkeypatch.setattr(owner, name, lambda *arguments: events.append(name) or unnoted(*arguments))
+
     monkeypatch.setattr(sqlite3, "connect", tracing)
-    monkeypatch.setattr(FileStore, "sync", lambda self: events.append("sync"))
-    for name in "xy":
-        (tmp_path / name).write_text(name)
-    imported(tmp_path / "data", team(tmp_path, 1, Files=[{"Path": "x"}, {"Path": "y"}]))
-    wanted = ["INSERT INTO files", "INSERT INTO files", "sync", "COMMIT"]
-    assert [each for each in events if each in wanted][:4] == wanted
+    monkeypatch.setattr(file_store, "UNFLUSHED_MAX", 2)
+    monkeypatch.setattr(staging, "_COMMIT_EVERY_S", math.inf)
+    for owner, name in ((NewFile, "finish"), (FileStore, "place"), (FileStore, "sync")):
+        note(owner, name)
+    imported(tmp_path / "data", team(tmp_path, 1, Files=files_in(tmp_path, "xyz")))
+    noted = "INSERT INTO files"
+    wanted = [noted, noted, "finish", "finish", "place", "place", "sync", noted, "finish", "place", "sync", "COMMIT"]
+    assert [each for each in events if each in wanted][: len(wanted)] == wanted
+
+
+def test_import_that_is_interrupted_within_a_batch_of_files_stores_them_the_next_time(tmp_path, monkeypatch):
+    monkeypatch.setattr(file_store, "UNFLUSHED_MAX", 2)
+    monkeypatch.setattr(staging, "_COMMIT_EVERY_S", math.inf)
+    source = team(tmp_path, 1, Files=files_in(tmp_path, "xyz"))
+    with pytest.raises(KeyboardInterrupt):
+        imported(tmp_path / "data", source, on_progress=mock.Mock(side_effect=[None, KeyboardInterrupt]))
+    assert {path.read_text() for path in (tmp_path / "data/files").rglob("*") if path.is_file()} == {"x", "y"}
+    out = Outcome(tmp_path, source)
+    assert [out.bytes_of(file) for file in out.messages[0]["Files"]] == [b"x", b"y", b"z"]
+
+
+def test_import_keeps_only_the_last_segment_mapped_for_reading(tmp_path):
+    with closing(NewLog(str(tmp_path), Config(segment_size_bytes=SEGMENT_SIZE_BYTES), 1, mock.Mock())) as log:
+        for _ in range(100):
+            log.append_post(b"a", encode_post("ada", "x" * (SEGMENT_SIZE_BYTES // 40)))
+            log.apply()
+        assert (log.state.rooms.message_count, len(log._reader.mapped(log.last_index))) == (100, 1)
 
 
 def test_room_is_made_although_the_first_line_that_names_it_is_malformed(tmp_path):
@@ -90,16 +127,14 @@ def test_export_renders_a_rooms_messages_together_and_keeps_their_order(tmp_path
 
 
 def test_export_flushes_its_files_in_batches_and_all_before_it_gets_its_name(tmp_path, monkeypatch):
-    for name in "xyz":
-        (tmp_path / name).write_text(name)
-    imported(tmp_path / "data", team(tmp_path, 1, Files=[{"Path": name} for name in "xyz"]))
+    imported(tmp_path / "data", team(tmp_path, 1, Files=files_in(tmp_path, "xyz")))
     flushed = []
 
     def fsync(file):
         if not isinstance(file, int) and (path := Path(file.name)).parent.name == "team.files":
             flushed.append((path.read_text(), len(os.listdir(path.parent)), path.parent.with_suffix(".jsonl").exists()))
 
-    monkeypatch.setattr(exporting, "_UNFLUSHED_MAX", 2)
+    monkeypatch.setattr(exporting, "UNFLUSHED_MAX", 2)
     monkeypatch.setattr(os, "fsync", fsync)
     exported(tmp_path / "data")
     assert flushed == [("x", 2, False), ("y", 2, False), ("z", 3, False)]
