@@ -240,7 +240,7 @@ def make_the_other_calls(day: MeasuredDay, boss: Any, popular: int) -> None:
     values |= {"code": "no_alarm", "required": "nobody", "max_days": 400, "marks": "slack", "closed": True}
     values |= {"active": True, "keep": True, "oauth": False}
     last = {"delete", "move", "moved", "merge_room", "delete_room", "hand_over", "rename_user", "close"}
-    last |= {"remind_missing", "delete_user", "delete_user_messages"}
+    last |= {"mark_all_read", "remind_missing", "delete_user", "delete_user_messages"}
     for name in sorted(CALLS - last):
         if f"client's {name}" not in day.reached | by_name(LEFT_OUT).keys():
             parameters = list(inspect.signature(getattr(Client, name)).parameters.values())[1:]
@@ -254,6 +254,8 @@ def remove_the_largest(day: MeasuredDay, boss: Any, popular: int) -> None:
     """The node goes on with these after its answer. That must not count for the next step."""
     ada = MeasuredClient(day, "ada")
     merged, deleted, hidden = BUSY_ROOMS
+    boss.mark_all_read()
+    wait_until_idle(day.node)
     boss.remind_missing("hall", popular)
     wait_until_idle(day.node)
     boss.set_private(hidden)
