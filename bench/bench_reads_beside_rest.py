@@ -14,7 +14,7 @@ from raftchat.server.drivers.slack import ids
 PEOPLE, ROOMS, MESSAGES = 1000, 200, 100
 ROUNDS, REQUESTS = 9, 20
 PAGE = f"/rooms/room-0?limit={MESSAGES}"
-"""It comes from the worker's cache, but through ASGI, because this client sends `Content-Length`."""
+"""The page that reads are compared with. It is cached, but passes ASGI, since this client sends `Content-Length`."""
 
 
 async def measure(team: Team) -> list[tuple[str, float, str, float, int]]:

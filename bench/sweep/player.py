@@ -39,33 +39,33 @@ from tests.unit.client.calls import CALLS
 ROUTES = {route.request: compile_path(route.path)[0] for route, _ in declared_routes()}
 COMMANDS = sorted(every_command(), key=len, reverse=True)
 PAGE = "/ws?" + "&".join(f"{flag}=true" for flag in sorted({"compact", *(feed.flag for feed in declared_feeds())}))
-"""The socket of a page that listens to everything."""
+"""The path of a WebSocket that subscribes to every feed."""
 
 
 def everything() -> set[str]:
-    """The names of all that there is to sweep."""
+    """Return the names of all routes, Slack methods, MCP tools, commands and client calls."""
     kinds = {"Slack's": METHODS, "MCP's": TOOLS, "raft-chat": COMMANDS, "client's": CALLS}
     return {*ROUTES, *(f"{kind} {name}" for kind, names in kinds.items() for name in names)}
 
 
 class Cost(NamedTuple):
     cpu_s: float
-    """Of the node, and of the command or the client."""
+    """The CPU time of the node, plus that of the command or the client."""
     stall_s: float
     answer_bytes: int
 
 
 class Measures(NamedTuple):
-    """Of one day. A step's key is its name, and its number among the steps of that name."""
+    """The measurements of one played day. A step's key is its name, and its number among the steps of that name."""
 
     costs: dict[tuple[str, int], Cost]
     titles: dict[tuple[str, int], str]
     other_stalls: list[tuple[float, str]]
-    """The longest one before each step."""
+    """The worker's longest stall between each step and the one before it."""
 
 
 class Step:
-    """What is known of a step once it has run. It counts only if it gets a name."""
+    """One measured request, command or client call. It gets a name if it succeeds, and is otherwise ignored."""
 
     name, answer_bytes, own_cpu_s = "", 0, 0.0
 
@@ -99,7 +99,7 @@ class MeasuredDay(Day):
 
     @contextlib.contextmanager
     def acknowledging(self, url: str) -> Iterator[None]:
-        """Be a bot on Socket Mode that acknowledges everything."""
+        """Connect as a Slack bot in Socket Mode, and acknowledge every event."""
         with Socket(url) as bot:
             later(lambda: [bot.ack(json.loads(envelope)) for envelope in bot.raw])
             yield
@@ -109,7 +109,7 @@ class MeasuredDay(Day):
         return self.stack.enter_context(connect(f"ws{self.url[4:]}{path}", **options))
 
     def _node_cpu_s(self) -> float:
-        """Of the worker and the Raft process's loop. Its other threads work by their own timers, which is noise."""
+        """Return the CPU time of the worker and of the Raft process's main thread. Its other threads are noise."""
         raft_ns = Path(f"/proc/{self._processes.raft.pid}/schedstat").read_text().split()[0]
         return cpu_s(self._processes.workers[0].pid) + int(raft_ns) / 1e9
 
@@ -145,15 +145,15 @@ class MeasuredDay(Day):
         return name if worked else ""
 
     def note(self, title: str, answer: Any, varies: str = "") -> None:
-        """Keep only the last answer, which a surprise quotes."""
+        """Record only the last answer, for the error message if a step fails."""
         self.recording.steps.clear()
         super().note(title, str(answer)[-1000:])
 
     def refuse(self, *_: Any, **__: Any) -> None:
-        """A refusal measures nothing."""
+        """Skip a request that is meant to be refused, because its cost says nothing."""
 
     def wait(self, *arguments: Any) -> None:
-        """The number of these requests differs between runs, so they are no steps."""
+        """Poll without measuring, because the number of polls differs between runs."""
         self._is_waiting = True
         super().wait(*arguments)
         self._is_waiting = False
@@ -194,7 +194,7 @@ class _Http(httpx2.Client):
 
 
 class MeasuredClient(httpx2.AsyncHTTPTransport):
-    """Has the calls of `SyncClient`. Each is a step, and a call that yields is read to its end."""
+    """Wraps a `SyncClient`, and measures each call as a step. An iterator is read to its end."""
 
     def __init__(self, day: MeasuredDay, who: str) -> None:
         super().__init__(verify=NO_TLS)

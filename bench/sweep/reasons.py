@@ -1,4 +1,4 @@
-"""What the sweep leaves out or lists, by reason."""
+"""Why the sweep leaves out some routes, commands and calls, and why others may grow or stall."""
 
 LEFT_OUT = {
     "Needs --domain and its certificates.": (
@@ -61,7 +61,7 @@ AS_THE_TEAM = {
         "POST /me/passkeys/options",
     ),
 }
-"""These may grow faster than their answers, but no faster than the team."""
+"""By reason: the names whose cost may grow faster than their answers, but no faster than the team."""
 
 STALLING = {
     "One entry ends all tokens, invites and hooks that the account has made: here 4,500.": (

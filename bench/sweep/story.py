@@ -1,4 +1,4 @@
-"""What follows the released day: all reads, tools and client calls on the largest things of the team."""
+"""The sweep's own steps: all reads, MCP tools and client calls, on the team's largest rooms and threads."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def play(day: MeasuredDay) -> None:
 
 
 def read_everything(day: MeasuredDay, popular: int) -> None:
-    """Send each GET as it is, with each flag and choice, and with its highest limit. Not each makes sense for both."""
+    """Request each GET route without parameters, with each flag and choice, and with its highest limit."""
     word = max(day.ask("boss", "GET /rooms/lobby?limit=1")[0]["Message"].split(), key=len)
     values = {"room": "hall", "user": BOSS, "id": popular, "q": word, "ids": popular, "time": "2001-01-01T00:00:00Z"}
     for route, _ in declared_routes():
@@ -251,7 +251,7 @@ def make_the_other_calls(day: MeasuredDay, boss: Any, popular: int) -> None:
 
 
 def remove_the_largest(day: MeasuredDay, boss: Any, popular: int) -> None:
-    """The node goes on with these after its answer. That must not count for the next step."""
+    """Change and remove the largest things. Wait for the node's background work, so that no later step pays."""
     ada = MeasuredClient(day, "ada")
     merged, deleted, hidden = BUSY_ROOMS
     boss.mark_all_read()

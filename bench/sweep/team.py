@@ -34,7 +34,7 @@ from tests.support.stand_ins.website import png
 from tests.support.waiting import wait_for
 
 PEOPLE, ROOMS, SHIFTS = 200, 100, 5
-"""For each unit of size. A shift has 2,000 messages."""
+"""These are multiplied by the team's size. A shift has 2,000 messages."""
 BOSS = name_of(ADMIN)
 POPULAR = "Who is coming?"
 """The text of the message that most people have answered and reacted to."""
@@ -63,7 +63,7 @@ class Team(team.Team):
         return posts
 
     def _mark(self) -> None:
-        """Memberships are made once, at the end."""
+        """Write no read marks during a shift. People join their rooms once, after the last one."""
 
     def shift(self, first_index: int) -> tuple[bytes, list[Shown]]:
         _, shown = super().shift(first_index)
@@ -94,7 +94,7 @@ class Team(team.Team):
 
 
 def built(folder: Path, size: int) -> History:
-    """The one that an earlier run has completed there, or a new one."""
+    """Return a team of this size in `folder`. It is built unless an earlier run has completed it."""
     if (done := folder / "done").exists():
         return history_in(folder, SHIFTS * size, Team)
     shutil.rmtree(folder, ignore_errors=True)

@@ -223,7 +223,7 @@ class FileBatch:
         self._written: list[NewFile] = []
 
     def add(self, source: IO[bytes]) -> tuple[str, int]:
-        """Returns digest and size."""
+        """Write a stream to a temporary file, and return its digest and size."""
         if len(self._written) >= UNFLUSHED_MAX:
             self.flush()
         new = self._temporaries.enter_context(contextlib.closing(NewFile(self._store)))

@@ -63,7 +63,7 @@ class Invite(NamedTuple):
 
     @property
     def ends_ms(self) -> int:
-        """The log time from which it is used up or expired."""
+        """The log time at which the invite expires, or 0 if it is used up."""
         return 0 if self.is_used_up else self.expires_ms
 
     def stored(self) -> tuple[object, ...]:

@@ -39,11 +39,11 @@ class _Document:
     def __init__(self, services: Services) -> None:
         self._services = services
         self._bodies: dict[bool, bytes] = {}
-        """By whether it is portable."""
+        """The encoded OpenAPI documents, by whether they are the portable variant."""
         self._making = asyncio.Lock()
 
     async def _body(self, *, is_portable: bool) -> bytes:
-        """Make it at first use, with pauses for other requests: that takes about 0.2 s."""
+        """Return the OpenAPI document. Its first use builds it in about 0.2 s, with pauses for other requests."""
         async with self._making:
             if is_portable not in self._bodies:
                 slices = TimeSlices(self._services.clock_s)

@@ -76,7 +76,7 @@ class Directory(Feature):
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self.by_id: dict[int, Listed] = {}
-        """Oldest account first."""
+        """The listed people by account ID, oldest account first."""
         self.encoded = b"[]"
         """All rows, in JSON."""
         self.version = version_of({})

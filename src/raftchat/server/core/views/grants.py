@@ -48,7 +48,7 @@ class Grant(Shape):
 def grants_of(
     state: ChatState, account: Account, now_ms: float, *, only_own: bool = False, catalog: Catalog = ENGLISH
 ) -> Steps[list[Grant]]:
-    """Newest first, and accounts last. `only_own`: without what only an administrator may revoke.
+    """List an account's grants, newest first, and accounts last. `only_own`: only those that it may revoke itself.
 
     An administrator may have thousands. The state can change after each, so the sources iterate over copies.
     """

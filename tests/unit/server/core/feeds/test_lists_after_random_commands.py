@@ -43,7 +43,7 @@ class Socket:
 
 
 class Worker:
-    """Only the two feeds, and what they need."""
+    """A stand-in for a worker that has only the feeds of people and of avatars."""
 
     def __init__(self, state: ChatState) -> None:
         self._subscribers, faults = [], strict_faults()

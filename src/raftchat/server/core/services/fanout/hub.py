@@ -48,7 +48,7 @@ class Sink(Protocol):
 
 
 class SinksBy[K](MultiDict[K, Sink]):
-    """An index of sockets."""
+    """Finds the open sockets by a key, such as a room or an account."""
 
 
 Readers = Callable[[bytes, bytes, int], Iterable[Sink]]
