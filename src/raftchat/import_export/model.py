@@ -226,7 +226,7 @@ class Member:
 
 
 class Message(msgspec.Struct, omit_defaults=True):
-    """Unlike a dataclass it is made in C, and staged without the many fields that most messages do not have."""
+    """A message to import. It is a `Struct`, which is quick to make and is staged without its default fields."""
 
     room: str
     """A room's `ref`."""

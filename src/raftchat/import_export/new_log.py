@@ -35,7 +35,7 @@ class NewLog:
         self.digest = xxhash.xxh3_64()
         """Of all entries. Nodes that imported different things must not form a cluster."""
         self.state = ChatState()
-        """As of the last `apply`. Its table's files are in `directory`, and stay there after `close`."""
+        """The chat's state as of the last `apply`. Its table's files are in `directory`, and stay after `close`."""
 
     @property
     def last_index(self) -> int:

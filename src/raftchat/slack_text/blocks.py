@@ -45,7 +45,7 @@ _FOR_PROGRAMS = lazy_pattern(
     r"|data_source|dispatch_action_config|integration"
 )
 _USUAL_NAMES = {"type": False, "block_id": False, "elements": True}
-"""Whether these are for people. Nearly every block has them, and the pattern is slow."""
+"""Whether a block's most frequent members hold text for people. A look-up here avoids the slow pattern."""
 _URL_MEMBER = lazy_pattern(r"(?:.*_)?(?:url|link|href)")
 _FIRST = ("title", "rich_text_title", "label", "name", "caption", "subtitle", "level", "status", "text", "body")
 """The order of members in JSON means nothing: many senders sort them."""
