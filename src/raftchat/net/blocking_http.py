@@ -1,7 +1,7 @@
 """One HTTP request over a connected socket, for commands. It follows no redirect and uses no proxy.
 
-It uses h11, the parser of httpx2. httpx2 itself takes no socket, such as an admin socket after its handshake, and
-importing it or its transport would lengthen a command's start by a third.
+It uses httpcore2, the transport of httpx2. httpx2 itself takes no socket, such as an admin socket after its handshake,
+and importing it would lengthen a command's start by a quarter.
 """
 
 from __future__ import annotations
@@ -13,12 +13,9 @@ import ssl
 import sys
 from collections.abc import Mapping
 from typing import NamedTuple
-from urllib.parse import SplitResult, urlsplit
+from urllib.parse import urlsplit
 
-import h11
-
-_READ_BYTES = 64 * 1024
-_HEAD_MAX_BYTES = 100 * 1024
+import httpcore2
 
 
 class Response(NamedTuple):
@@ -41,8 +38,11 @@ def connect(url: str, timeout_s: float, tls: ssl.SSLContext | None = None, *, ad
     parts = urlsplit(url)
     is_tls = parts.scheme == "https"
     port = parts.port or (443 if is_tls else 80)
-    sock = socket.create_connection((address or str(parts.hostname), port), timeout_s)
-    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    try:
+        stream = httpcore2.SyncBackend().connect_tcp(address or str(parts.hostname), port, timeout_s)
+    except (httpcore2.ConnectError, httpcore2.ConnectTimeout) as error:
+        raise error.args[0] from None
+    sock: socket.socket = stream.get_extra_info("socket")
     if not is_tls:
         return sock
     from raftchat.net.dialling import client_context  # It imports asyncio, which would delay every command.
@@ -63,37 +63,38 @@ def request(
     """Send the request, read the response, and close `sock`. Raises OSError, or ValueError for a malformed URL."""
     with sock:
         parts = urlsplit(url)
-        target = (parts.path + f"?{parts.query}" * bool(parts.query)).encode("ascii")
-        head = [("Host", _host_header(parts)), ("Connection", "close"), *(headers or {}).items()]
-        head += [] if body is None else [("Content-Length", str(len(body)))]
-        connection = h11.Connection(h11.CLIENT, _HEAD_MAX_BYTES)
+        path = parts.path + f"?{parts.query}" * bool(parts.query)
+        host = str(parts.hostname).encode("idna")
+        target = httpcore2.URL(scheme=parts.scheme, host=host, port=parts.port, target=path.encode("ascii"))
+        head = [("Connection", "close"), *(headers or {}).items()]
+        connection = httpcore2.HTTP11Connection(target.origin, _Stream(sock))
         try:
-            data = connection.send(h11.Request(method=method, target=target, headers=head))
-            # The node may refuse a request and close before its body is sent. The refusal can still be read.
-            with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-                sock.sendall(data + (body or b""))
-            return _response(sock, connection, size_max_bytes)
-        except h11.ProtocolError as error:
-            raise OSError(errno.EPROTO, str(error)) from None
+            with connection.stream(method, target, headers=head, content=body) as response:
+                content = bytearray()
+                for piece in response.iter_stream():
+                    content += piece
+                    if len(content) >= size_max_bytes:
+                        break
+        except httpcore2.ProtocolError as error:
+            # Without an error of the parser, the server has closed the connection instead of answering.
+            raise OSError(errno.EPROTO if error.__cause__ else errno.ECONNRESET, str(error)) from None
+    names = {name.decode().lower(): value.decode("latin-1") for name, value in response.headers}
+    return Response(response.status, response.extensions["reason_phrase"].decode("latin-1"), names, bytes(content))
 
 
-def _host_header(parts: SplitResult) -> str:
-    host = str(parts.hostname).encode("idna").decode()
-    is_default = parts.port in (None, 443 if parts.scheme == "https" else 80)
-    return (f"[{host}]" if ":" in host else host) + f":{parts.port}" * (not is_default)
+class _Stream(httpcore2.NetworkStream):
+    """Gives httpcore2 a connected socket, which keeps its own timeout and raises its own errors."""
 
+    def __init__(self, sock: socket.socket) -> None:
+        self._sock = sock
 
-def _response(sock: socket.socket, connection: h11.Connection, size_max_bytes: int) -> Response:
-    head, content = None, bytearray()
-    while len(content) < size_max_bytes and not isinstance(event := connection.next_event(), h11.EndOfMessage):
-        if event is h11.NEED_DATA:
-            if not (data := sock.recv(_READ_BYTES)) and head is None:
-                raise OSError(errno.ECONNRESET, "Server disconnected without sending a response.")
-            connection.receive_data(data)
-        elif isinstance(event, h11.Response):
-            head = event
-        elif isinstance(event, h11.Data):
-            content += event.data
-    assert head is not None
-    names = {name.decode(): value.decode("latin-1") for name, value in head.headers}
-    return Response(head.status_code, head.reason.decode("latin-1"), names, bytes(content))
+    def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
+        return self._sock.recv(max_bytes)
+
+    def write(self, buffer: bytes, timeout: float | None = None) -> None:
+        # The node may refuse a request and close before its body is sent. The refusal can still be read.
+        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+            self._sock.sendall(buffer)
+
+    def close(self) -> None:
+        self._sock.close()

@@ -57,7 +57,7 @@ def imported_by(code: str, *arguments: str) -> set[str]:
 @pytest.mark.slow
 def test_command_that_asks_a_node_imports_no_asyncio_httpx2_or_storage_code() -> None:
     modules = {module for name, module in COMMANDS.items() if name not in DO_MORE_THAN_ASK}
-    unneeded = {"asyncio", "httpx2", "httpcore2", "raftchat._log", "raftchat.datadir.identity", "raftchat.chat.state"}
+    unneeded = {"asyncio", "httpx2", "raftchat._log", "raftchat.datadir.identity", "raftchat.chat.state"}
     assert not unneeded & imported_by(f"import {', '.join(modules)}")
 
 
