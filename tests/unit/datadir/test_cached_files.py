@@ -6,6 +6,8 @@ import pytest
 
 from raftchat.datadir.cached_files import read_if_cached
 
+pytestmark = pytest.mark.slow  # Needs a real disk: tmpfs cannot read without waiting.
+
 
 @pytest.fixture
 def path(tmp_path):

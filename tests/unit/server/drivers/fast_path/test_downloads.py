@@ -100,6 +100,7 @@ def test_a_download_gets_the_same_answer_on_the_fast_path_as_through_asgi(tmp_pa
     assert asyncio.run(answers("C")) == asyncio.run(answers("ASGI"))
 
 
+@pytest.mark.slow  # Needs a real disk: tmpfs cannot read without waiting.
 @with_team
 async def test_a_small_file_in_memory_needs_no_parser_no_thread_and_one_search_for_its_message(team: Team) -> None:
     await post(team)
