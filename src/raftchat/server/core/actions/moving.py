@@ -163,9 +163,9 @@ def _begin_threads(services: Services, room: bytes, id: int, target: bytes, repl
     conversation, following = services.replica.state.conversation, Following.of(services)
     with reading():
         if any(conversation.replies_after(room, id, 0)):
-            following.begin_to_reply(room, id)
+            following.begin_to_reply(room, id, at_once=True)
         if reply_to:
-            following.begin_to_reply(target, conversation.root_of(target, reply_to))
+            following.begin_to_reply(target, conversation.root_of(target, reply_to), at_once=True)
 
 
 async def _arrival(services: Services, session: Session, room: bytes, id: int) -> Whereabouts:

@@ -20,10 +20,10 @@ class Following(Feature):
         self._pack = services.pack
         self._beginning: set[tuple[bytes, int]] = set()
 
-    def begin_to_reply(self, key: bytes, root: int) -> None:
+    def begin_to_reply(self, key: bytes, root: int, *, at_once: bool = False) -> None:
         """Call before a reply is proposed. This goes ahead of it in the log. If it is lost, the next reply repeats it.
 
-        Raises the log's read errors.
+        `at_once`: don't wait for the next batch of posts, because what follows does not. Raises the log's read errors.
         """
         replica, state = self._replica, self._replica.state
         thread = state.threads.get(key, root)
@@ -37,4 +37,5 @@ class Following(Feature):
                 accounts.update((author, *mentioned))
         self._beginning.add((key, root))
         command = BeginThread(root, sorted(filter(None, accounts))).command(key)
-        self._link.propose_alone(self._pack(*command), lambda _: self._beginning.discard((key, root)))
+        propose = self._link.propose_alone if at_once else self._link.propose
+        propose(self._pack(*command), lambda _: self._beginning.discard((key, root)))

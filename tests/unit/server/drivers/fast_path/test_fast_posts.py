@@ -14,6 +14,7 @@ from raftchat import _log
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, Role, SessionKind
 from raftchat.chat.accounts.externals import AddToRoom
+from raftchat.chat.attention.threads import KIND_THREAD
 from raftchat.chat.commands import KIND_POST, delete_message, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, set_marks
@@ -339,6 +340,16 @@ async def test_a_reaction_leaves_with_the_posts_that_arrive_with_it(team: Team) 
     await team.send(keyless, f"PUT {path} HTTP/1.1\r\nHost: chat\r\n{TOKEN}\r\n\r\n".encode(), keyless)
     await team.worker.settle()
     assert team.raft.proposals == [1, 3]
+
+
+@with_team
+async def test_first_replies_share_one_batch_for_the_commands_that_begin_their_threads(team: Team) -> None:
+    roots = await team.answers(request(), request(), request())
+    team.worker.new_entries()
+    team.raft.proposals.clear()
+    await team.answers(*(request(ReplyTo=root["ID"]) for root in roots))
+    assert team.raft.proposals == [3, 3]
+    assert [entry.kind for entry in team.worker.new_entries()] == [KIND_THREAD] * 3 + [KIND_POST] * 3
 
 
 @with_team
