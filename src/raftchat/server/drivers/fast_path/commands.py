@@ -5,7 +5,6 @@ Their handlers run unchanged. What is skipped is decided once for each head (`se
 
 from __future__ import annotations
 
-import asyncio
 from dataclasses import dataclass
 from functools import partial
 from typing import NamedTuple
@@ -89,9 +88,8 @@ class CommandCycle(FastCycle):
             TRANSPORT: protocol.transport,
             PEER: protocol.peer,
         }
-        # The loop keeps only a weak reference to the task. Started at once, a command joins the batch of the posts
-        # that arrived with it.
-        self._task = asyncio.Task(self._serve(Request(scope, self._receive)), loop=protocol.loop, eager_start=True)
+        # The loop keeps only a weak reference to the task.
+        self._task = protocol.loop.create_task(self._serve(Request(scope, self._receive)))
 
     async def _receive(self) -> Message:
         return {"type": "http.request", "body": bytes(self.body), "more_body": False}

@@ -333,16 +333,6 @@ async def test_a_repeated_post_does_not_delay_posts_without_a_key(team: Team) ->
 
 
 @with_team
-async def test_a_reaction_leaves_with_the_posts_that_arrive_with_it(team: Team) -> None:
-    (posted,) = await team.answers(request())
-    keyless = request(key="none").replace(b"Idempotency-Key: none\r\n", b"")
-    path = f"/rooms/a/messages/{posted['ID']}/reactions/%F0%9F%91%8D"
-    await team.send(keyless, f"PUT {path} HTTP/1.1\r\nHost: chat\r\n{TOKEN}\r\n\r\n".encode(), keyless)
-    await team.worker.settle()
-    assert team.raft.proposals == [1, 3]
-
-
-@with_team
 async def test_first_replies_share_one_batch_for_the_commands_that_begin_their_threads(team: Team) -> None:
     roots = await team.answers(request(), request(), request())
     team.worker.new_entries()
