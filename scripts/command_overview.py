@@ -1,4 +1,4 @@
-"""Copies the texts that `raft-chat --help` takes from the commands into one module: `make reference`."""
+"""Generates the module with the commands' summaries for `raft-chat --help`. `make reference` runs this script."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from raftchat.cli import COMMANDS, main
 from raftchat.cli.serve import serve
 
 PATH = Path(__file__).resolve().parents[1] / "src/raftchat/cli/generated/overview.py"
-_HEAD = '''"""What `raft-chat --help` shows of the commands, so that it need not import them.
+_HEAD = '''"""The texts that `raft-chat --help` shows, so that it need not import the commands.
 
 `make reference` writes this file from the commands' docstrings and the options of `serve`.
 """
@@ -31,7 +31,7 @@ def source() -> str:
 
 
 def _summary(command: click.Command) -> dict[str, str]:
-    """Return the command's summary as an argument of `click.Command`, which shortens `help` but not `short_help`."""
+    """Return the command's summary as an argument of `click.Command`. Click shortens `help`, but not `short_help`."""
     if command.short_help:
         return {"short_help": command.short_help}
     return {"help": inspect.cleandoc(command.help).partition("\n\n")[0]}

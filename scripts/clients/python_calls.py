@@ -13,7 +13,7 @@ from .python_types import SIMPLE, PythonTypes, Type
 
 _STANDARD = {"collections.abc": ["Iterable", "Mapping"], "datetime": ["datetime"], "typing": ["Any", "Literal"]}
 _LAZY = {"raftchat.client.generated.answers": "answers", "raftchat.client.events": "events"}
-"""The modules that the calls reach through `client/lazy.py`, with their names there."""
+"""Maps each module that the calls import lazily to its name in `client/lazy.py`."""
 _ABOUT_KEY = "`key`: after `Unknown`, repeat the call with that error's `key`, and it takes effect once."
 
 
@@ -47,7 +47,10 @@ def _type_imports(types: PythonTypes) -> dict[str, list[str]]:
 
 
 def _lazily(code: str, types: PythonTypes, prefix: str = "") -> str:
-    """Put its module before each class of a lazy module. With the prefix `_`, no argument can hide that module."""
+    """Qualify the classes of lazily imported modules in `code`, as in `answers.Room`.
+
+    `prefix` goes before the module's name. With `_`, no parameter of a call can shadow the module.
+    """
     modules = {name: module for source, module in _LAZY.items() for name in types.imports[source]}
     return re.sub(r'(?<!")\b\w+', lambda it: f"{prefix}{modules[it[0]]}.{it[0]}" if it[0] in modules else it[0], code)
 

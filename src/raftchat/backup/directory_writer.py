@@ -107,7 +107,7 @@ class DirectoryWriter:
     ) -> None:
         """`gaps`: the known gaps of a salvaged log. None: the log must hold every message of the state.
         `lost_keys`: those of a salvaged table. `without`: the indexes of entries to leave out.
-        `applied`: the state after the last entry, if the caller has it. That saves the replay, and it is changed."""
+        `applied`: the state after the last entry, to save replaying the log. The writer modifies this object."""
         self._applied = applied
         self._data_dir = data_dir
         self._log_directory = os.path.join(data_dir, "log")

@@ -139,7 +139,7 @@ class _Commands(click.Group):
             raise
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        from raftchat.cli.generated import overview  # Imported late, so that its generator runs without it.
+        from raftchat.cli.generated import overview  # Imported late: the script that writes it imports this module.
 
         commands = {
             name: click.Command(name, help=texts.get("help"), short_help=texts.get("short_help"))

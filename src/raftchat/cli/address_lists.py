@@ -80,7 +80,7 @@ def _addresses_in(entry: str) -> list[str]:
                 return []
             addresses.append(address)
         addresses += _words(rest)
-    from raftchat.net.mail_addresses import on_the_wire  # Imported late, because few commands get addresses.
+    from raftchat.net.mail_addresses import on_the_wire  # Imported late, because few commands parse addresses.
 
     return addresses if all(map(on_the_wire, addresses)) else []
 

@@ -57,7 +57,7 @@ def dns(url: str, as_json: bool) -> None:
 def echo_steps(steps: Sequence[str], *, err: bool = True) -> None:
     """Print the sentences of `net/dns_steps.py` as a list, if there are any."""
     if steps:
-        from raftchat.net import dns_steps  # It imports asyncio, which would delay every command.
+        from raftchat.net import dns_steps  # Imported late, because it loads asyncio, which is slow.
 
         output.say("", *dns_steps.as_list(steps), err=err)
 

@@ -52,7 +52,7 @@ class NodeCommand(click.Command):
             _write_section(formatter, title, records)
 
     def groups(self, ctx: click.Context) -> Iterator[tuple[str, list[tuple[str, str]]]]:
-        """Each group's title, and the name and the explanation of each of its options."""
+        """Yield the title of each group of options, with the name and the help text of each option in the group."""
         left = {option.opts[0]: record for option in self.get_params(ctx) if (record := option.get_help_record(ctx))}
         for title, flags in NODE_OPTION_GROUPS.items():
             yield title, [left.pop(flag) for flag in flags]

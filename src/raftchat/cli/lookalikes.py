@@ -92,7 +92,7 @@ def _looks(name: str) -> str:
 
 
 def _all(url: str, path: str) -> Iterator[str]:
-    from raftchat.config import Config  # Imported late, for the same reason.
+    from raftchat.config import Config  # Imported late, because most commands list no names.
 
     limit = Config().users_limit_max if path == "/users" else Config().rooms_limit_max
     query: dict[str, str] = {"limit": str(limit)}

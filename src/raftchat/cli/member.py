@@ -192,7 +192,7 @@ def _voters_down(url: str) -> list[int]:
 @click.argument("node", metavar="ID", type=NODE)
 def remove(url: str, node: int, force: bool, as_json: bool) -> None:
     """Remove node ID. The node stops, and cannot start again as that member."""
-    from raftchat.net import dns_steps  # It imports asyncio, which would delay every command.
+    from raftchat.net import dns_steps  # Imported late, because it loads asyncio, which is slow.
 
     # Asked first, because the node that answers may be the one that stops.
     domain, members = ("", set()) if as_json else _domain_and_members(url)

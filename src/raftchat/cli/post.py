@@ -141,7 +141,7 @@ def _standard_input() -> str:
     from raftchat.config import Config  # Imported late, because it would delay every post.
 
     text_max_bytes = Config().message_size_max_bytes
-    # No encoding needs more for a text that fits. The node checks the exact size.
+    # A text within the limit is at most this large in any encoding. The node checks the exact size.
     input_max_bytes = 4 * text_max_bytes + 16
     data = b"" if sys.stdin is None else sys.stdin.buffer.read(input_max_bytes + 1)
     if len(data) > input_max_bytes:

@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from raftchat.client.exports import *  # noqa: F403
 else:
-    # The names are imported at their first use, so that a command can import a few modules without all the others.
+    # The public names are imported at their first use, so that importing one submodule does not load all the others.
 
     def __getattr__(name):
         if name == "__all__" or name[:1].isupper():

@@ -160,7 +160,7 @@ class Connection:
         return response.json() if response.content else None
 
     async def _pages(self, path: str, params: Mapping[str, Any]) -> AsyncIterator[list[Any]]:
-        """The pages of a list. Each is read when it is needed, from the link in the page before it."""
+        """Yield the pages of a list. Each page is requested only when needed, by the `next` link of the one before."""
         while True:
             response = await self._request("GET", path, params=params)
             yield response.json()

@@ -1,4 +1,4 @@
-"""The names that `raftchat.client` offers."""
+"""The public names of `raftchat.client`, which imports this module when one of them is first used."""
 
 from __future__ import annotations
 

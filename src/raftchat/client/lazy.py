@@ -1,6 +1,6 @@
-"""The modules with the classes of answers and events, which are imported when a call first needs one of them.
+"""Stand-ins for the modules `answers` and `events`, which import the real module when a class is first needed.
 
-Making their dataclasses takes a fifth of the start of `raft-chat post`, which needs none.
+Creating their dataclasses would take a fifth of the start-up time of `raft-chat post`, which needs none of them.
 """
 
 from __future__ import annotations

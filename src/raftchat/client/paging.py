@@ -1,6 +1,6 @@
 """Turns a call that yields pages into one that yields their items.
 
-`SyncClient` takes the pages themselves, because handing each item to another thread costs more than reading it.
+`SyncClient` iterates over whole pages, because passing each item between threads costs more than reading it.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ type Pages[T] = AsyncIterator[Iterable[T]]
 
 
 def paged[**P, T](method: Callable[P, Pages[T]]) -> Callable[P, AsyncIterator[T]]:
-    """Make a method that yields pages yield their items. A page is requested only when its first item is needed."""
+    """Wrap a method that yields pages so that it yields their items. Each page is requested only when needed."""
 
     @functools.wraps(method)
     def items(*args: P.args, **kwargs: P.kwargs) -> AsyncIterator[T]:
@@ -21,11 +21,11 @@ def paged[**P, T](method: Callable[P, Pages[T]]) -> Callable[P, AsyncIterator[T]
 
     signature = inspect.signature(method)
     returns = signature.return_annotation.replace("Pages", "AsyncIterator")
-    vars(items)["__signature__"] = signature.replace(return_annotation=returns)  # For `help`.
+    vars(items)["__signature__"] = signature.replace(return_annotation=returns)  # `help()` shows this signature.
     return items
 
 
 def pages_of[**P, T](method: Callable[P, AsyncIterator[T]]) -> Callable[P, Pages[T]]:
-    """Return the original of a method that is decorated with `paged`. It yields whole pages."""
+    """Return the method that `paged` has wrapped, which yields whole pages."""
     pages: Callable[P, Pages[T]] = vars(method)["__wrapped__"]
     return pages

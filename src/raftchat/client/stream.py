@@ -169,14 +169,15 @@ class Stream:
     def _arrived(self) -> Event | None:
         """Return the next event if it has arrived already, or else None.
 
-        Always None with `presence`, because `online` must reflect only the events that the program has received.
+        A stream with `presence` always gets None, because `online` must reflect only the events that the program has
+        received.
         """
         frames, event = self._frames, None
         while event is None and not frames.empty() and not self._flags.get("presence"):
             frame = frames.get_nowait()
             frames.task_done()
             if isinstance(frame, Exception):
-                frames.put_nowait(frame)  # It was the last, and the next wait raises it.
+                frames.put_nowait(frame)  # An error is always last in the queue. The next wait raises it.
                 break
             event = self._take(frame)
         return event

@@ -125,12 +125,12 @@ class SyncStream:
 
 
 async def _read_ahead(stream: Stream, ahead: _Ahead) -> None:
-    """Wait for one event, and also take those that have arrived with it: each hand-over between threads is costly."""
+    """Wait for an event, and add it and all that arrived with it to `ahead`, to save switches between threads."""
     event = await anext(stream, None)
     while event is not None:
         ahead.append((event, stream.position, stream.epoch))
         if (event := stream._arrived()) is None and len(ahead) < _AHEAD_EVENTS:
-            await asyncio.sleep(0)  # The stream's reader may hold further frames, for which its queue had no room.
+            await asyncio.sleep(0)  # Let the stream's reader queue the frames for which it had no room.
             event = stream._arrived()
 
 

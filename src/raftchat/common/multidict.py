@@ -4,7 +4,7 @@ from __future__ import annotations
 
 
 class MultiDict[K, V](dict[K, dict[V, None]]):
-    """Each key's values are distinct, in the order of their addition. It keeps no key without a value."""
+    """Maps each key to a set of values, in insertion order. A key is removed together with its last value."""
 
     def add(self, key: K, value: V) -> None:
         self.setdefault(key, {})[value] = None

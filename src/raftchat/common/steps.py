@@ -1,11 +1,11 @@
-"""A long computation as a generator, so that one caller can run it at once and another with pauses."""
+"""Long computations written as generators, so that a caller can run them either at once or with pauses."""
 
 from __future__ import annotations
 
 from collections.abc import Generator
 
 type Steps[Result] = Generator[None, None, Result]
-"""It yields wherever it may be paused, and returns its result."""
+"""A generator that yields wherever its computation may be paused, and returns the result."""
 
 
 def at_once[Result](steps: Steps[Result]) -> Result:

@@ -31,7 +31,7 @@ _LOCK_WITHIN_S = 5.0
 _BUSY_S = 0.25
 """The log counts as busy for this long after a commit."""
 UNFLUSHED_MAX = 64
-"""Files that are written before the first is flushed. They then share one commit of the file system's journal."""
+"""The most files that are written before all are flushed. They share one commit of the file system's journal."""
 _PAUSE_FACTOR = 4
 _PAUSE_MIN_S, _PAUSE_MAX_S = 0.02, 0.2
 
@@ -215,7 +215,7 @@ class NewFile:
 
 
 class FileBatch:
-    """Stores streams in a directory that no node runs on. They are there, durably, only after `flush`."""
+    """Stores several streams as files, in a directory that no node runs on. They are stored only after `flush`."""
 
     def __init__(self, store: FileStore) -> None:
         self._store = store
@@ -233,7 +233,7 @@ class FileBatch:
         return new.digest, new.size_bytes
 
     def flush(self) -> None:
-        # All flushes come first, because a rename between them would start another commit of the journal.
+        # Flush all files before renaming any: a rename in between would cost another file system journal commit.
         for path, digest in [(new.path, new.finish()) for new in self._written]:
             self._store.place(path, digest)
         if self._written:

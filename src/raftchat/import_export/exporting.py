@@ -47,7 +47,7 @@ log = logging.getLogger(__name__)
 
 _BATCH_ENTRIES_MAX = 8192
 _BATCH_BYTES = 4 << 20
-"""The messages of one stretch of the log are rendered together. It has about this size, if they are of average size."""
+"""The approximate size of the messages that are rendered together, if they are of average size."""
 _NAMES_CACHED_MAX = 1 << 16
 
 
@@ -253,7 +253,7 @@ class _Export:
             posts = [(post["ID"], key, post) for key, ids in batch for post in self._posts(key, ids, after)]
             for id, key, post in sorted(posts, key=itemgetter(0)):
                 if state.purges.by_id and self._waits_for_purge(post):
-                    self._purged.add(id)  # An import would keep it for good.
+                    self._purged.add(id)  # Left out, because an import would never purge it.
                 else:
                     yield self._message(key, id, post)
             done += sum(len(ids) for _, ids in batch)
@@ -287,10 +287,10 @@ class _Export:
         return {name: value for name, value in exported.line.items() if value or name in settings}
 
     def _batches(self, keys: list[bytes], span: int) -> Iterator[list[tuple[bytes, Sequence[int]]]]:
-        """Yield the IDs of these rooms' messages, by room, for one stretch of `span` entries after the other."""
+        """Yield the rooms' messages in batches that cover `span` log entries. A batch lists (room's key, IDs) pairs."""
         above, end = self._reader.above, self._state.applied_index
         waiting = sorted((id, key) for key in keys for id in above(key, self._state.rooms[key].floor - 1, 1, end))
-        while waiting:  # A heap of each room's next message.
+        while waiting:  # `waiting` is a heap with the next message of each room.
             last, batch = min(end, waiting[0][0] + span - 1), list[tuple[bytes, Sequence[int]]]()
             while waiting and waiting[0][0] <= last:
                 first, key = heapq.heappop(waiting)
@@ -311,7 +311,7 @@ class _Export:
         return count
 
     def _posts(self, key: bytes, ids: Sequence[int], after: int) -> list[dict[str, Any]]:
-        """Return those of a room's messages that are above `after` and not deleted, as the API serves them."""
+        """Return the messages among `ids` that are above the ID `after` and not deleted, as the API serves them."""
         live = self._state.changes.undeleted_among(key, ids[bisect_right(ids, after) :])
         return orjson.loads(render_messages(self._state, self._reader, key, live, self._name_of)) if live else []
 
@@ -319,7 +319,7 @@ class _Export:
         return any(purge.covers(post["ID"], post) for purge in self._state.purges.by_id.values())
 
     def _message(self, key: bytes, id: int, post: dict[str, Any]) -> dict[str, Any]:
-        """Return a message's line."""
+        """Return a message's line of the export."""
         line = {"RoomName": key.decode(), **post}
         if key in self._state.access.rooms:  # The line stays private, also if it is imported without its room's.
             line["Private"] = True
@@ -384,6 +384,6 @@ class _Export:
         self.close_files()
 
     def close_files(self) -> None:
-        with ExitStack() as stack:  # It closes all, also if one fails.
+        with ExitStack() as stack:  # This closes all files, even if closing one fails.
             while self._unflushed:
                 stack.enter_context(self._unflushed.pop())

@@ -57,7 +57,7 @@ _MARKS = {
     "Urgent": "urgent",
     "NotUrgent": "not_urgent",
 }
-"""The members of a post that are fields of `Message` as they are."""
+"""Maps a post's JSON members to the fields of `Message` from which they are copied unchanged."""
 _marks_of = attrgetter(*_MARKS.values())
 _OF_FIRST_PIECE = ("Mentions", "LinkPreview", "Poll", "Confirm", "BuiltInCall")
 
@@ -157,7 +157,10 @@ class History:
         return self._roster.keys.get((source, message.room)) or (source, message.room), author
 
     def _add(self, copies: Copies) -> None:
-        """Most messages have nothing but a text, so each further step first asks whether it has anything to do."""
+        """Write a message to the log, with its files, reactions and pin.
+
+        Most messages have only a text, so for speed each optional step first checks whether it is needed.
+        """
         (source, message), log = copies[0], self._log
         key = self._roster.keys.get((source, message.room))
         if key is None:
@@ -211,7 +214,7 @@ class History:
                 self._add_others(MessageImported(key, id, thread, copy.others, account_of, author), message)
 
     def _members(self, key: bytes, copies: Copies, text: str, poll: Poll | None) -> dict[str, Any]:
-        """Return the members of a post, but for its thread, its files and whether an account wrote it."""
+        """Return a post's JSON members, except those about its thread, its files and whether an account wrote it."""
         (source, message), config = copies[0], self._log.config
         members: dict[str, Any] = {}
         if any(marks := _marks_of(message)):
@@ -235,7 +238,7 @@ class History:
             members["Reminder"] = {"RoomName": room, "ID": saved_id}
         if message.mentions != [] and (mentions := self._mentions(source, key, message)):
             members["Mentions"] = mentions
-        if message.edited_ms:  # Not as an edit, which would count against the author's quota.
+        if message.edited_ms:  # Stored in the post, because an edit would count against the author's quota.
             members["EditedAt"] = rfc3339(message.edited_ms).decode()
         return members
 
@@ -243,7 +246,7 @@ class History:
         return self._roster.is_without_account(*copies[0]) and all(starmap(self._roster.is_without_account, copies))
 
     def _add_pieces(self, key: bytes, user: str, text: str, members: dict[str, Any], stored: list[Any]) -> None:
-        """Write a message whose text or files are too many for one post."""
+        """Write a message as several posts, because its text is too long or it has too many files for one."""
         files = map(list, batched(stored, ATTACHMENTS_MAX, strict=False))
         for piece, shown in zip_longest(_pieces(text, self._log.config.message_size_max_bytes), files):
             self._log.append_post(key, encode_post(user, piece or "", {**members, "Files": shown}))
@@ -286,7 +289,7 @@ class History:
         return None
 
     def _call_line(self, source: int, key: bytes, message: Message) -> dict[str, Any]:
-        """Return the members of a built-in call's line. A malformed one is reported, and has none."""
+        """Return the JSON members of a built-in call's summary. Report a malformed summary, and return no members."""
         with suppress(ValueError):
             return checked_summary(message.built_in_call, partial(self._participant_named, source)).to_members()
         self._lose("malformed line of a call: only its text is kept", _where(key, message))
@@ -365,7 +368,7 @@ class History:
         return members
 
     def _join_thread(self, key: bytes, message: Message, replies: Copies) -> dict[str, int]:
-        """`_thread` for a message of which some copies are `replies`."""
+        """Return `ReplyTo` and `Thread` for a reply. `replies` are those copies of the message that name a parent."""
         above = ((source, copy.room, ref) for source, copy in replies for ref in (copy.reply_to, copy.thread))
         members = next(filter(None, map(self._threads.get, above)), {})
         # raft-chat writes `Thread` for each reply. Without it, the file is hand-written, and the ID may be a mistake.
@@ -407,7 +410,7 @@ class History:
 
 @lru_cache(maxsize=4096)
 def _reaction_for(emoji: str) -> tuple[str, str | None]:
-    """Return an emoji as a reaction stores it, or "" if it is invalid. Also return its name if it is the team's own."""
+    """Return the emoji as a reaction stores it, or "" if it is invalid, and its name if it is a custom emoji."""
     if own := name_in(emoji):
         return f":{own}:" if is_new_name(own) else "", own
     return usual_form(emoji) if is_emoji(emoji) else "", None

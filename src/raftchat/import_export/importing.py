@@ -255,7 +255,10 @@ def _write_log(
     *,
     is_single: bool,
 ) -> tuple[ChatState, Counter[str], int]:
-    """Make the work folder a copy that can be restored. Returns its state, the losses, and `Imported.links`."""
+    """Write the imported log into the work folder, so that the folder can be restored like a backup.
+
+    Returns the state after the last entry, the counts of losses, and the number for `Imported.links`.
+    """
     losses: Counter[str] = Counter()
 
     def lose(what: str, where: str) -> None:

@@ -82,7 +82,7 @@ class JsonlReader:
         self.size_bytes = archive.size_of(self._name)
         self._has_head = False
         self._named_rooms: set[str] = set()
-        """The rooms that a message has named already, without describing them."""
+        """The rooms that a message line without `Room` has named. Later such lines need not yield these rooms again."""
 
     def parts(self) -> Iterator[Part]:
         parts = self._archive.line_parts(self._name, self._line)
@@ -101,7 +101,7 @@ class JsonlReader:
 
     def _line(self, given: dict[str, Any], number: int) -> Iterator[Item]:
         if type(given) is dict and "Message" in given and MESSAGE_FIELDS.issuperset(given):
-            return self._message_line(given, given, number)  # All names are spelled as expected, and `Fields` is slow.
+            return self._message_line(given, given, number)  # Skip the slow `Fields`: all names have the usual case.
         return self._any_line(given, number)
 
     def _any_line(self, given: dict[str, Any], number: int) -> Iterator[Item]:
@@ -174,7 +174,7 @@ class JsonlReader:
         yield message
         if not _OF_PLAIN_MESSAGE.issuperset(given):
             yield from unused_fields(given, f"{self._name}, line {number}", is_message=True)
-        if not about:  # Last, because nothing of a malformed line counts.
+        if not about:  # This comes last, because a malformed line is discarded with the room that it yielded.
             self._named_rooms.add(message.room)
 
 

@@ -226,7 +226,7 @@ class Member:
 
 
 class Message(msgspec.Struct, omit_defaults=True):
-    """A message to import. It is a `Struct`, which is quick to make and is staged without its default fields."""
+    """A message to import. A `Struct` is quick to create, and staging stores it without the fields at their default."""
 
     room: str
     """A room's `ref`."""

@@ -35,7 +35,7 @@ class NewLog:
         self.digest = xxhash.xxh3_64()
         """Of all entries. Nodes that imported different things must not form a cluster."""
         self.state = ChatState()
-        """The chat's state as of the last `apply`. Its table's files are in `directory`, and stay after `close`."""
+        """The chat's state as of the last `apply`. Its table's files are in `directory`, and `close` keeps them."""
 
     @property
     def last_index(self) -> int:
@@ -71,7 +71,7 @@ class NewLog:
                     self._reader.add_segment(segment.sequence, segment.base_index)
             self._sequence = self._log.active_sequence
         advance_spilling(self.state, self._reader, self.last_index, self._directory)
-        self._reader.drop_prefix(self.last_index)  # Or each page of the log would stay mapped a second time.
+        self._reader.drop_prefix(self.last_index)  # Otherwise the reader would keep the whole log mapped in memory.
         for index, what, where in self._unchecked:
             if refusal := self.state.refusal(index):
                 self._lose(f"{what}: {refusal}", where)

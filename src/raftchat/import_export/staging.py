@@ -53,7 +53,7 @@ UNREADABLE_MAX = 50_000
 """Records of one export. With more it is something else, and naming each would take long."""
 _COMMIT_EVERY_S = 2.0
 _COMMIT_FACTOR_MAX = 15
-"""Each commit waits longer than the last, up to this factor, because it writes each room's part of the indexes anew."""
+"""The interval between commits grows to this many times `_COMMIT_EVERY_S`: each rewrites index pages of each room."""
 _SCHEMA = """
 PRAGMA cache_size = -16384;
 CREATE TABLE IF NOT EXISTS progress (source INTEGER PRIMARY KEY, parts INTEGER);
@@ -71,7 +71,7 @@ CREATE TABLE IF NOT EXISTS lacked (
 );
 """
 _IN_SEVERAL = "FROM messages GROUP BY time_ms, user HAVING min(source) < max(source)"
-"""Each time and author that several exports have. A join would compare each pair of the messages with one time."""
+"""Selects the (time, author) pairs that several exports have. A self-join is quadratic for messages of equal time."""
 _OF_ROOM = "FROM messages WHERE source = ? AND room = ?"
 _ONE_MESSAGE = "WHERE source = ? AND room = ? AND ref = ?"
 _NO_DAY = "it has no file for that conversation and day"
@@ -142,7 +142,7 @@ class Staging:
         self._commit()
 
     def _commit(self) -> None:
-        """The files must be durable first, because a repeated import does not store these files again."""
+        """Flush the new files, and then commit. A resumed import does not store again a file whose row is committed."""
         self._new_files.flush()
         self._db.commit()
         self._commits, self._committed_s = self._commits + 1, time.monotonic()
@@ -278,9 +278,9 @@ class Staging:
         return sorted({(int(one), int(other)) for (found,) in rows for one, other in permutations(found.split(","), 2)})
 
     def shared(self, room: tuple[int, str], other: tuple[int, str]) -> Shared | None:
-        """Describe the messages of `room` for which `other` has one of equal time and author. None: there are none."""
+        """Summarize the messages of `room` whose time and author also occur in `other`, or return None if none do."""
         query = f"SELECT count(*), min(time_ms), max(time_ms), max(rowid) {_OF_ROOM}"
-        # The plus keeps SQLite from searching by time, which would read the messages of all other rooms too.
+        # The unary plus keeps SQLite from using the index on time, which would read all other rooms' messages too.
         query += f" AND (+time_ms, user) IN (SELECT time_ms, user {_OF_ROOM})"
         count, first_ms, last_ms, last_row = self._db.execute(query, (*room, *other)).fetchone()
         if not count:

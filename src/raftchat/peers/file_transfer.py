@@ -47,7 +47,7 @@ AnswerRepair = Callable[[dict[str, Any]], tuple[dict[str, Any], bytes]]
 CONNECTIONS_MAX = 256
 """Requests that a node answers at once. Further connections are closed."""
 MORE_MAX_BYTES = 4 << 20
-"""Further files are sent only while an answer stays below this, because a request may be waiting for the first."""
+"""The files of `More` are sent only while the answer stays within this size: a client may be waiting for the first."""
 
 
 class Answer:
@@ -60,7 +60,10 @@ class Answer:
         self.read_head()
 
     def read_head(self) -> None:
-        """Go on to the next file, once all bytes of this one are read. Raises ConnectionError if none follows."""
+        """Read the next file's head into `fields`. Raises ConnectionError if no file follows.
+
+        All bytes of the previous file must have been read.
+        """
         while (fields := self._frames.next()) is None:
             self._frames.feed(self._stream.read())
         self.fields: dict[str, Any] = fields

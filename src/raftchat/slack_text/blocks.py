@@ -45,7 +45,7 @@ _FOR_PROGRAMS = lazy_pattern(
     r"|data_source|dispatch_action_config|integration"
 )
 _USUAL_NAMES = {"type": False, "block_id": False, "elements": True}
-"""Whether a block's most frequent members hold text for people. A look-up here avoids the slow pattern."""
+"""Tells for a block's most frequent members whether they hold text for people, to avoid the slow `_FOR_PROGRAMS`."""
 _URL_MEMBER = lazy_pattern(r"(?:.*_)?(?:url|link|href)")
 _FIRST = ("title", "rich_text_title", "label", "name", "caption", "subtitle", "level", "status", "text", "body")
 """The order of members in JSON means nothing: many senders sort them."""
@@ -77,7 +77,10 @@ def text_of(value: Any, reading: Reading, depth: int = 0, between: str = "\n") -
 
 
 def paragraph_of(blocks: Any, reading: Reading) -> str:
-    """As `text_of`, if the blocks are one paragraph of rich text, as most that people type are. Otherwise empty."""
+    """Return the text of blocks that are just one paragraph of rich text, or else an empty string.
+
+    This is a faster `text_of` for most messages that people type.
+    """
     match blocks:
         case [{"type": "rich_text", "block_id": str(id), "elements": [{"type": "rich_text_section"} as only]} as block]:
             if id != TEXT_BLOCK and len(block) == 3 and only.keys() == {"type", "elements"}:
@@ -169,7 +172,7 @@ def _members(part: Part, reading: Reading, depth: int, *shown: str, between: str
     members = [name for name in part if name not in shown and _is_for_people(name, part[name])]
     if not members:
         return ""
-    if members == ["elements"]:  # As in rich text. What follows is about other members.
+    if members == ["elements"]:  # A shortcut for rich text. The code below concerns other members.
         return joined([_member("elements", part["elements"], reading, depth)])
     if "value" in members and isinstance(part["value"], str) and "text" in part and "type" not in part:
         members.remove("value")  # An option's name for the app.

@@ -57,7 +57,7 @@ def markdown_of(
 ) -> str:
     """Convert a message of an export. Its mentions are references already, so a typed `@here` is text."""
     if payload.get("type") == "message" and _UNUSUAL_FIELDS.isdisjoint(payload):
-        # Most messages end here. Their `text` only repeats the paragraph, and nobody asks for its mentions.
+        # A shortcut for most messages. Their `text` only repeats the paragraph, and an import needs no mentions of it.
         reading = Reading(users or {}, channels or {})
         if (paragraph := paragraph_of(payload.get("blocks"), reading)).strip("-\n") and not reading.is_incomplete:
             return finished(paragraph)

@@ -59,24 +59,25 @@ _WHOLE_NAMES = ("you", "me", "all", "here", "channel", "everyone", "raft-chat", 
 class Namesakes:
     """Finds the people whose shown name could be mistaken for another's, and keeps that result current.
 
-    After a change, it examines only the people whose names resemble the old or the new one. See `_keys` for a *key*.
+    A *key* is a simplified form of a name (`_keys`), and two names that share a key look alike. After a change, only
+    the people who share a key with the old or the new name are examined.
     """
 
     def __init__(self) -> None:
         self.marked: set[int] = set()
-        """The accounts that need their name beside the shown one."""
+        """The IDs of the accounts whose shown name is ambiguous, so that their account name must be shown beside it."""
         self._names: dict[int, tuple[str, str]] = {}
         self._known_as: dict[str, list[int]] = {}
-        """By key: the accounts that have it in either of their names."""
+        """Maps a name's key to the IDs of the accounts whose account name or display name has that key."""
         self._displayed = Counter[str]()
-        """By key: how many display names have it."""
+        """Maps a name's key to the number of display names that have that key."""
         self._reserved: set[str] = set()
 
     def update(self, people: Mapping[int, tuple[str, str] | None], others: Iterable[str] = ()) -> set[int]:
         """Apply the changes of some accounts, and return the IDs that were added to or removed from `marked`.
 
-        `people`: by ID, the account's name and its display name, which may be empty. None removes the account.
-        `others`: all names of the team and of programs.
+        `people` maps an ID to the account's name and display name, which may be empty, or to None for a removed
+        account. `others` has all names of the team and of programs.
         """
         reserved = {key for name in (*_WHOLE_NAMES, *others) for key in _keys(name)}
         keys, self._reserved = reserved ^ self._reserved, reserved
@@ -112,7 +113,7 @@ class Namesakes:
             return False
         user, display_name = self._names[id]
         if not display_name:
-            # Two accounts without display names differ enough: `names.guards` saw to that.
+            # Only display names matter here: registration refuses account names that look alike (`names.guards`).
             return any(self._displayed[key] for key in _keys(user))
         keys = _keys(display_name)
         return _is_doubtful(display_name) or any(key in self._reserved or len(self._known_as[key]) > 1 for key in keys)

@@ -59,7 +59,7 @@ _TOKENS = (
 # Looking at the first character alone passes ordinary words several times as fast.
 _TOKEN = lazy_pattern(rf"(?=[-\\_^>*.%`\[<~\n;/\x22']|[A-Za-z]:|http|www)(?:{'|'.join(_TOKENS)})")
 INLINE_SIGNS = r"\\*_~`"
-"""The signs of inline markup, for a character class. `rewritten` changes no text that lacks these and `://`."""
+"""The characters of inline markup, for a regex's character class. A text without them or `://` needs no rewriting."""
 _INLINE_SIGN = lazy_pattern(f"[{INLINE_SIGNS}]")
 _IN_WORD = lazy_pattern(r"(?<=[A-Za-z0-9])\*+(?=[A-Za-z0-9])(?P<rest_of_word>[^\W_]{1,20}\*)?")
 _BEFORE_BLOCK_ESCAPE = lazy_pattern(r"^ *(?:(?=\\[-+#>|])|[0-9]+(?=\\[.)] ))", re.MULTILINE)

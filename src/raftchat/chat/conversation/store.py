@@ -370,7 +370,7 @@ class Conversation(TablePart):
         self._add(changed, REMOVAL, 0)
 
     def _take_away(self, changed: Changed, tag: int, other: int) -> None:
-        # The new stamp comes first: removing the row with the highest stamp would read all others to find the next.
+        # Stamp the message first. If the removed row had its highest stamp, finding the next would read all its rows.
         self._add(changed, REMOVAL, 0)
         self._remove(self.rooms[changed.key], changed.id, tag, other)
 

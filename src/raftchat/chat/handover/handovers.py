@@ -159,7 +159,7 @@ class Handovers(Part):
     @on(RoomRemoved)
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
         for people, news in self.news.items():
-            if any(lists := (news.rooms, news.hooks, news.reminders)):  # A leaver's notice has none.
+            if any(lists := (news.rooms, news.hooks, news.reminders)):  # Skip the notices that name no room.
                 rooms, hooks, reminders = (
                     tuple(name for name in each if name.encode() != removed.key) for each in lists
                 )

@@ -146,7 +146,7 @@ class MailQueue(Part):
         """When the server last took a mail."""
         self.last_id = 0
         self._by_account = MultiDict[int, int]()
-        """By account: the IDs of its waiting mails, oldest first."""
+        """Maps an account's ID to the IDs of its waiting mails, oldest first."""
         self._labels: list[str] = []
         """The keys of the latest notices."""
         self._quotas = Quotas()

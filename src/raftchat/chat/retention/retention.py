@@ -129,9 +129,10 @@ def dry_run(
     rooms: Mapping[bytes, Policy],
     rooms_max: int,
 ) -> Steps[Plan]:
-    """Like `plan`, but without commands, and entries may be applied between its steps.
+    """Work out what retention would remove, in steps. Unlike that of `plan`, the result has no commands.
 
-    Each room is measured as it is at its turn. Raises the log's read errors.
+    Log entries may be applied between the steps, so the rooms may be measured at different moments. Raises the log's
+    read errors.
     """
     return _Planner(state, source, now_ms, cluster or Policy(), dict(rooms), rooms_max, ()).dry_run()
 
@@ -282,7 +283,7 @@ class _Planner:
         others = self._left // _CLUSTERS_SHARE if share and len(oldest) > self._left else 0
         self._left -= others
         for key in self._take([key for _, key in oldest]):
-            if key in rooms:  # It may have been removed during a pause.
+            if key in rooms:  # The room may have been removed while a dry run was paused.
                 self._cut(key, self._own_limits(key))
             yield
         self._left += others

@@ -360,7 +360,7 @@ class MyRooms(TablePart, RecordRows):
         exported.line["Members"] = [members[name] for name in sorted(members)]
 
     def _maybe_in(self, state: ChatState, key: bytes) -> set[int]:
-        """Return the bots, and the accounts whose record of a public room may be other than "not joined"."""
+        """Return the accounts an export may list in a public room: bots, default members, and all with records."""
         appeared, first = self.appeared.get(key, 0), self.first_record
         by_default = [account for account in state.accounts.by_id if account not in first or appeared < first[account]]
         return state.accounts.by_id.keys() & {*by_default, *self.accounts_in(key), *state.bots.by_id}

@@ -81,12 +81,15 @@ class RecordRows:
         return [row[0] for row in self._in_room.scan(key)]
 
     def joined_in(self, key: bytes) -> list[JoinedRow]:
-        """The account, the room's key and `joined` of each stored record of a room."""
+        """Return (account, room's key, joined) for each stored record of a room."""
         get = self._records.get
         return [(account, key, row[0]) for (account,) in self._in_room.scan(key) if (row := get(account, key))]
 
     def joined_anywhere(self) -> Iterator[JoinedRow]:
-        """Like `joined_in` for all rooms, and several times as fast as that. Entries may be applied meanwhile."""
+        """Iterate over (account, room's key, joined) for the stored records of all rooms.
+
+        This is several times as fast as calling `joined_in` for each room. Log entries may be applied meanwhile.
+        """
         return map(itemgetter(0, 1, 2), self._records.scan())
 
     def hear_all(self, key: bytes) -> list[int]:

@@ -1,7 +1,7 @@
-"""Lists and counts the people in rooms. The results are those of `is_in_room`.
+"""Lists and counts the people in rooms, with the same results as `is_in_room`.
 
-Asking that for each account and room takes seconds in a large team. So a roster finds those who are in a public room by
-default, and corrects that by the room's stored records.
+Calling `is_in_room` for each account and room takes seconds in a large team. So a roster starts from the accounts that
+are in a public room by default, and corrects the result with the room's stored records.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _ROWS_PER_STEP = 500
 
 
 class Roster:
-    """Tells which of the given accounts are in a room. Use it for one request: it misses later changes of them."""
+    """Tells which of the given accounts are in a room. Use it for one request only: it misses later account changes."""
 
     def __init__(self, state: ChatState, accounts: Iterable[int]) -> None:
         self._state, self._accounts = state, set(accounts)
@@ -34,13 +34,13 @@ class Roster:
                 self._externals_in[key].append(account)
         first_record = state.my_rooms.first_record.get
         self._joined_before = {account: first_record(account, inf) for account in self._accounts - externals}
-        """By account: without a record, it is in the rooms that appeared before this index."""
+        """Maps an account to a log index. By default, the account is in the rooms that appeared before that index."""
         self._sorted = sorted(self._joined_before.values())
         self._corrections: dict[bytes, int] | None = None
-        """After `prepare_counts`, by room: how many more have joined it than are in it by default."""
+        """Maps a room to its number of members minus its number of default members. `prepare_counts` sets it."""
 
     def prepare_counts(self) -> Steps[None]:
-        """Read all records in one scan, which is faster if most rooms will be counted. `count` then uses these."""
+        """Read the records of all rooms in one scan for `count`. This is faster if most rooms will be counted."""
         corrections = defaultdict[bytes, int](int)
         for rows in batched(self._state.my_rooms.joined_anywhere(), _ROWS_PER_STEP, strict=False):
             for _, key, joined in self._exceptions(rows):
@@ -69,10 +69,10 @@ class Roster:
         return (by_default ^ exceptions) | self._externals(key)
 
     def _exceptions(self, rows: Iterable[JoinedRow]) -> list[JoinedRow]:
-        """Keep the records that differ from their account's default for their room."""
+        """Return the rows of accounts that joined a room they are not in by default, or left one that they are in."""
         before, appeared = self._joined_before, self._state.my_rooms.appeared.get
         return [row for row in rows if row[0] in before and row[2] != (appeared(row[1], 0) < before[row[0]])]
 
     def _externals(self, key: bytes) -> set[int]:
-        """The external people in a public room. They are in none by default."""
+        """Return the external people in a public room. They are never in a room by default."""
         return {account for account in self._externals_in.get(key, ()) if is_in_room(self._state, account, key)}

@@ -1,4 +1,4 @@
-"""The team's invites, with indexes, so that applying one entry does not look at all of them."""
+"""The team's invites, with indexes, so that applying a log entry need not scan all invites."""
 
 from __future__ import annotations
 
@@ -11,19 +11,22 @@ from raftchat.common.multidict import MultiDict
 
 
 class Invites(MutableMapping[str, Invite]):
-    """The invites by the digest of their code, oldest first. A replacement must keep the invite's ID and creator."""
+    """Maps the digest of an invite's code to the invite, oldest first.
+
+    An invite that is assigned to an existing digest must have the same ID and creator as the one it replaces.
+    """
 
     def __init__(self) -> None:
         self._by_digest: dict[str, Invite] = {}
         self._digests: dict[int, str] = {}
-        """The digests, by the invites' IDs."""
+        """Maps an invite's ID to its digest."""
         self._by_creator = MultiDict[tuple[int, bool], str]()
-        """Digests, oldest first, by `by` and `by_member`. These two decide whether an invite is void."""
+        """Maps (`by`, `by_member`) to digests, oldest first. Only these two fields decide whether an invite is void."""
         self._by_address = MultiDict[str, str]()
-        """Digests, by `mailed_to` without case."""
+        """Maps a case-folded `mailed_to` address to the digests of its invites."""
         self._by_room = MultiDict[str, str]()
         self._ends: list[tuple[int, int]] = []
-        """Sorted (`ends_ms`, ID) of the invites that are not in `_ended`."""
+        """A sorted list with (`ends_ms`, ID) for each invite that is not in `_ended`."""
         self._ended: list[int] = []
         """The sorted IDs of the invites that `oldest_ended` has found used up or expired."""
 
@@ -59,7 +62,7 @@ class Invites(MutableMapping[str, Invite]):
         self._by_creator.discard((invite.by, invite.by_member), digest)
 
     def _unlist(self, digest: str) -> None:
-        """Take an invite out of the indexes that a replacement can change: those by end, address and room."""
+        """Remove an invite from the indexes by end time, address and room, because replacing it can change these."""
         invite = self._by_digest[digest]
         at = bisect_left(self._ends, end := (invite.ends_ms, invite.id))
         if self._ends[at : at + 1] == [end]:
@@ -83,7 +86,7 @@ class Invites(MutableMapping[str, Invite]):
         return [(digest, self[digest]) for digest in self._by_room.get(room, ())]
 
     def oldest_ended(self, accounts: Accounts, time_ms: int) -> str | None:
-        """Return the digest of the oldest invite that has a `refusal` at that log time."""
+        """Return the digest of the oldest invite that is void, used up or expired at `time_ms`, or None."""
         while self._ends and self._ends[0][0] <= time_ms:
             insort(self._ended, self._ends.pop(0)[1])
         while self._ended and (oldest := self[self._digests[self._ended[0]]]).ends_ms > time_ms:
@@ -92,7 +95,7 @@ class Invites(MutableMapping[str, Invite]):
         return self.digest_of(min((*self._ended[:1], *void), default=None))
 
     def remove_by_creator(self, is_gone: Callable[[Invite], bool]) -> None:
-        """Remove the invites for which `is_gone` holds. It may depend only on `by` and `by_member`."""
+        """Remove the invites for which `is_gone` is true. `is_gone` may read only the fields `by` and `by_member`."""
         for each in list(filter(is_gone, self._oldest_of_each_creator())):
             for digest in list(self._by_creator[each.by, each.by_member]):
                 del self[digest]

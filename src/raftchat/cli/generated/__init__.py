@@ -1,1 +1,1 @@
-"""What `make reference` writes from the commands; `scripts/command_overview.py` is the generator."""
+"""Modules that `make reference` generates from the commands, with `scripts/command_overview.py`."""

@@ -1,4 +1,4 @@
-"""What `raft-chat --help` shows of the commands, so that it need not import them.
+"""The texts that `raft-chat --help` shows, so that it need not import the commands.
 
 `make reference` writes this file from the commands' docstrings and the options of `serve`.
 """

@@ -24,7 +24,7 @@ log = logging.getLogger(__name__)
 
 _THREADS = 8
 BATCH_FILES = 64
-"""Files that share a connection and a flush of the directory. Each holds a descriptor until the last has arrived."""
+"""The most files that share one connection and one directory flush. Each stays open until the last has arrived."""
 _RETRY_MIN_S, _RETRY_MAX_S = 0.5, 10.0
 _GONE_RETRY_MAX_S = 60.0
 """An operator may put a file that is gone back from a backup, on any member."""
@@ -50,7 +50,7 @@ class Puller:
         commit_index: Callable[[], int],
         place: Callable[[Mapping[str, str]], None],
     ) -> None:
-        """`place({digest: temporary path})` stores fetched files, and makes all names in the directory durable."""
+        """`place({digest: temporary path})` moves fetched files into the store, and flushes the store's directory."""
         self.fetching: dict[str, Future[Holding]] = {}
         self.fetched_bytes = 0
         self.failure = ""
@@ -72,7 +72,7 @@ class Puller:
         self._throttle = LogThrottle(_LOG_INTERVAL_S, 16)
 
     def fetch(self, digest: str, source: int = 0, more: Sequence[str] = ()) -> Future[Holding]:
-        """Begin to fetch a file, unless that is under way. `source` is asked first. In any thread.
+        """Begin to fetch a file, unless that is under way. The node `source` is asked first. Any thread may call this.
 
         `more`: further files to ask for in the same request. The result does not tell whether they arrived.
         """
@@ -134,7 +134,7 @@ class Puller:
         try:
             if self._inventory.has(digest) or self._is_repaired(digest):  # An operator may have copied it here.
                 with suppress(OSError):
-                    # Or a batch has renamed it, but not flushed the directory. Placing nothing does that.
+                    # A batch may have renamed the file without flushing the directory. This call only flushes it.
                     self._place({})
                     self._inventory.arrived(digest)
                     holding = Holding.STORED
@@ -189,9 +189,9 @@ class Puller:
                 )
 
     def _fetch_from(self, peer: int, digest: str, more: Sequence[str]) -> bool:
-        """False if the peer lacks the first file.
+        """Fetch the file `digest` from a peer, and as many of `more` as it sends. Return False if it lacks `digest`.
 
-        A failure at a later file only ends the batch. That file is then the first of the next request.
+        If the transfer fails at a later file, the earlier ones are kept, and the next request begins with that file.
         """
         self._store.require_space(0)
         received: dict[str, NewFile] = {}
@@ -206,7 +206,7 @@ class Puller:
                         self._store.require_space(size_bytes)
                         new = temporaries.enter_context(closing(NewFile(self._store, self._commit_index)))
                         if _received(answer, new, size_bytes) != each:
-                            # Else the peer would count its copy as good, and send it at every retry.
+                            # Have the peer check its copy, or it would send the damaged file at every retry.
                             with suppress(*FAILURES), self._sources.ask(peer, {"Want": "check", "Hash": each}):
                                 pass
                             raise BadTransfer("its copy is damaged")

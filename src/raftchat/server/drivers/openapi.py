@@ -43,7 +43,7 @@ class _Document:
         self._making = asyncio.Lock()
 
     async def _body(self, *, is_portable: bool) -> bytes:
-        """Return the OpenAPI document. Its first use builds it in about 0.2 s, with pauses for other requests."""
+        """Return the OpenAPI document. The first call builds it in about 0.2 s, with pauses for other requests."""
         async with self._making:
             if is_portable not in self._bodies:
                 slices = TimeSlices(self._services.clock_s)
@@ -78,8 +78,8 @@ def document(config: Config) -> Json:
 
 
 def _document(config: Config) -> Steps[Json]:
-    routes = declared_routes()  # Their modules declare the schemas.
-    schemas = yield from _all_schemas(config)  # Before the paths, or the one step of `/ws` would prepare all frames.
+    routes = declared_routes()  # This imports the routes' modules, which declare the schemas.
+    schemas = yield from _all_schemas(config)  # First, or `/ws` would build all frames' schemas without a pause.
     paths: dict[str, Json] = {}
     for route, _ in routes:
         yield

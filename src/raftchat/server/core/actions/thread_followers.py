@@ -21,9 +21,11 @@ class Following(Feature):
         self._beginning: set[tuple[bytes, int]] = set()
 
     def begin_to_reply(self, key: bytes, root: int, *, at_once: bool = False) -> None:
-        """Call before a reply is proposed. This goes ahead of it in the log. If it is lost, the next reply repeats it.
+        """Propose the command that gives a thread its first followers, unless the thread has begun already.
 
-        `at_once`: don't wait for the next batch of posts, because what follows does not. Raises the log's read errors.
+        Call this before proposing a reply, so that the command precedes the reply in the log. If the command is lost,
+        the next reply repeats it. Set `at_once` if the caller's own proposal does not wait for the next batch of posts.
+        Raises the log's read errors.
         """
         replica, state = self._replica, self._replica.state
         thread = state.threads.get(key, root)

@@ -58,15 +58,15 @@ class PictureFeed(DirectoryFeed):
         self._owed: dict[Subscription, tuple[list[str], int]] = {}
         """Names, and the position from which a socket has not got their avatars yet."""
         self._listed: dict[int, tuple[str, str]] = {}
-        """By owner: the account's name, and its avatar's hash."""
+        """Maps the ID of each account with an avatar to the account's name and the avatar's hash."""
         self._avatars: dict[str, str] = {}
         """The avatars' hashes, by account name."""
         self._stale: set[int] | None = None
-        """The owners that `_refresh` must read again. None: all."""
+        """The account IDs, or `LOGO`, whose pictures `_refresh` must read from the state again. None means all."""
         self._changed: set[int] = set()
-        """The owners that `_refresh` has read since the last tick."""
+        """The account IDs, or `LOGO`, whose pictures may have changed since the last `tick`."""
         self._sent: dict[str, str | None] = {}
-        """For each name that `_refresh` has read since the last frame: the avatar that the sockets last got."""
+        """Maps each name whose avatar may have changed since the last frame to the hash that the sockets last got."""
         self._is_sent = True
         services.replica.subscribe(self._note_changes, Stage.FIRST, recover=self._outdate)
 
@@ -75,7 +75,7 @@ class PictureFeed(DirectoryFeed):
 
     def _note_changes(self, applied: Slice) -> None:
         if not self._replica.replayed:
-            self._outdate()  # These slices come without events.
+            self._outdate()  # While the log is replayed at a start, no events say what has changed.
         elif self._stale is not None:
             self._stale.update(each.owner for each in applied.events(PictureChanged))
 
@@ -145,7 +145,7 @@ class PictureFeed(DirectoryFeed):
             return
         for name, _ in [self._listed.pop(owner) for owner in owners if owner in self._listed]:
             self._sent.setdefault(name, self._avatars.pop(name))
-        guard = self._services.faults.contained("listing an avatar")  # The others are listed all the same.
+        guard = self._services.faults.contained("listing an avatar")  # An error leaves out only that one avatar.
         for owner in (pictures.keys() & owners) - {LOGO}:
             with guard:
                 name, digest = self._listed[owner] = accounts[owner].name, pictures[owner][0]
@@ -158,7 +158,7 @@ class PictureFeed(DirectoryFeed):
 
     @cached_property
     def _names(self) -> list[str]:
-        """The names with an avatar, in the order in which a long list is sent: people who have left come last."""
+        """The names of the accounts with an avatar, in the order in which a long list is sent: disabled ones last."""
         accounts = self._replica.state.accounts.by_id
         return [self._listed[id][0] for id in sorted(self._listed, key=lambda id: (accounts[id].disabled, id))]
 

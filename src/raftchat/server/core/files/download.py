@@ -28,7 +28,11 @@ class Download(Response):
     def __init__(
         self, services: Services, file: Attachment, *, as_attachment: bool, caching: bytes = _IMMUTABLE
     ) -> None:
-        """Get `file` from `readable_file` with no wait in between: that check of rights covers the first piece."""
+        """Prepare the response that sends `file`.
+
+        The caller must get `file` from `readable_file` with no `await` in between, because the first piece relies on
+        that check of rights.
+        """
         super().__init__()
         self._checked_index: int | None = services.replica.applied_index
         self._services = services
@@ -78,7 +82,7 @@ class Download(Response):
 
     async def _next(self, scope: Scope, reader: FileReader, wanted: range) -> bytes:
         data, session = await reader.read(wanted), session_of(scope)
-        # The route's check holds for the first piece, unless the state has changed since.
+        # The first piece needs no new check of rights, unless the state has changed since the route's check.
         is_checked, self._checked_index = self._services.replica.applied_index == self._checked_index, None
         if not is_current(self._services, session) or not (
             is_checked or readable_file(self._services, session, self._file["Hash"])

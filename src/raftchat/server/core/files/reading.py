@@ -22,14 +22,14 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 
 _AT_ONCE_MAX_BYTES = 128 * 1024
-"""Hashing this much holds up the event loop about as long as handing it to a thread does."""
+"""The largest file that is read without a thread. Hashing it blocks the event loop as long as using a thread does."""
 
 
 class FileReader:
     """For one request. Its methods raise Problem `file_unavailable` or `file_gone`."""
 
     def __init__(self, services: Services, file: Attachment, *, at_once: bool = False) -> None:
-        """`at_once`: read a small cached file without a thread. In a loop over files, that would stall the worker."""
+        """With `at_once`, a small cached file is read without a thread. Avoid that for many files: it would stall."""
         self._at_once = at_once and file["Size"] <= _AT_ONCE_MAX_BYTES
         self._link = services.link
         self._replica = services.replica
@@ -59,7 +59,10 @@ class FileReader:
         return piece[skipped_bytes : skipped_bytes + len(wanted)]
 
     def _cached_copy(self) -> bytes | None:
-        """Return the file if it is small, in memory and intact. If not, a thread reads it and reports any damage."""
+        """Return the file's bytes if it is small, cached and intact, or else None.
+
+        After None, the caller reads the file in a thread, which also reports any damage.
+        """
         data = read_if_cached(self._path, self._size_bytes) if self._at_once else None
         return data if data and self._is_whole_file(data) else None
 

@@ -121,8 +121,11 @@ class Route:
     restrictions: Sequence[str] = ()
     """Of a lenient write: its own fields that restrict, which it refuses in the query, in any spelling."""
     is_frequent: bool = False
-    """A small PUT, PATCH or DELETE whose usual requests skip ASGI (`server/drivers/fast_path/commands.py`). Its handler
-    must return a response with its whole body. One GET has it too: that of a file (`fast_path/downloads.py`)."""
+    """Whether the route's usual requests skip ASGI.
+
+    This is for a small PUT, PATCH or DELETE whose handler returns a response with its whole body
+    (`server/drivers/fast_path/commands.py`), and for the GET of a file (`downloads.py`).
+    """
 
     def __call__[H: Handler](self, handler: H) -> H:
         if self.method not in METHODS or not self.path.startswith("/"):

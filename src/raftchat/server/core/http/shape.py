@@ -100,7 +100,7 @@ def shapes_in(shape: type[Shape]) -> Iterator[type[Shape]]:
 
 @cache
 def fields_of(shape: type[Shape]) -> tuple[msgspec.structs.FieldInfo, ...]:
-    """Cached, because msgspec evaluates the class's annotations at each call."""
+    """Return a shape's fields. The result is cached, because msgspec evaluates the class's annotations at each call."""
     return msgspec.structs.fields(shape)
 
 

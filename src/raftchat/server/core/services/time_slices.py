@@ -22,7 +22,7 @@ class TimeSlices:
             self._until_s = self._clock_s() + _SLICE_S
 
     async def complete[Result](self, steps: Steps[Result]) -> Result:
-        """Run the steps, pausing between them when that is due."""
+        """Run the steps and return their result. Other tasks get to run whenever a time slice is used up."""
         try:
             while True:
                 next(steps)

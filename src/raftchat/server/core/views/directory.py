@@ -48,14 +48,14 @@ def _row_with(account: Account, of_profile: Row, *, ambiguous: bool = False) -> 
 
 
 class Listed(NamedTuple):
-    """A person's row with its JSON, so that a list is hashed without encoding everybody again."""
+    """A person's row together with its JSON, so that the list can be hashed without encoding every row again."""
 
     row: Row
     encoded: bytes
 
     @classmethod
     def of(cls, row: Row) -> Listed:
-        return cls(row, bytes(memoryview(orjson.dumps(row))))  # A copy, without the spare room that orjson allocates.
+        return cls(row, bytes(memoryview(orjson.dumps(row))))  # Copy the bytes, because orjson allocates too much.
 
     @property
     def user(self) -> str:
@@ -71,7 +71,7 @@ def version_of(people: dict[int, Listed]) -> str:
 
 
 class Directory(Feature):
-    """The list of people. Its attributes are as of the last `refresh`, which renders only rows that may differ."""
+    """The list of people. Its attributes are as of the last `refresh`, which renders only the rows that may differ."""
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)
@@ -83,16 +83,16 @@ class Directory(Feature):
         self.changed: set[str] = set()
         """The names whose rows have changed. The feed takes them out."""
         self.changed_ids: set[int] = set()
-        """The IDs of the accounts that have changed, also of those beyond `LISTED_MAX`. The feed empties it."""
+        """The IDs of the accounts that have changed, including unlisted ones. `PeopleFeed` empties this set."""
         self._replica = services.replica
         self._body: dict[bool, bytes] = {}
         """By whether it is compressed."""
         self._stale: set[int] = set()
         """The accounts whose rows the next `refresh` must render."""
         self._others: set[str] | None = None
-        """The result of `_other_names` at the last `refresh`. None forces the next one."""
+        """The result of `_other_names` at the last `refresh`. None forces the next `refresh` to do its work."""
         self._namesakes: Namesakes | None = None
-        """None if the names were not compared: no profile exists, there are too many accounts, or it has failed."""
+        """Finds the ambiguous names. None if no profile exists, there are too many accounts, or comparing failed."""
         services.replica.subscribe(self._note_changes, Stage.FIRST, recover=self._outdate)
 
     def _outdate(self) -> None:
@@ -101,7 +101,7 @@ class Directory(Feature):
 
     def _note_changes(self, applied: Slice) -> None:
         if not self._replica.replayed:
-            self._outdate()  # These slices come without events.
+            self._outdate()  # While the log is replayed at a start, no events say what has changed.
         profiles, accounts = {each.account for each in applied.events(ProfileChanged)}, self._replica.state.accounts
         ids = profiles.union(each.account for each in applied.events(AccountChanged))
         self._stale |= ids
@@ -115,7 +115,7 @@ class Directory(Feature):
         return [self._find(each).row for each in accounts]
 
     def part(self, people: Iterable[int]) -> dict[int, Listed]:
-        """`by_id` for somebody who sees only these accounts."""
+        """Return the rows of the given accounts by ID, oldest first, for a reader who may see only these accounts."""
         self.refresh()
         accounts = self._replica.state.accounts.by_id
         return {id: self._find(accounts[id]) for id in sorted(people) if id in accounts}
@@ -151,13 +151,13 @@ class Directory(Feature):
             return
         accounts, listed = self._replica.state.accounts.by_id, self.by_id
         ids = {id for id in self._stale if id in listed}
-        # The list holds the oldest accounts. Add those that follow the listed ones, as far as it has space.
+        # The list holds the oldest `LISTED_MAX` accounts. If it has space, add the next oldest.
         ids.update(islice(accounts, len(listed) - sum(id not in accounts for id in ids), LISTED_MAX))
         self._stale = ids | self._compare_names(ids, others)
         for id in sorted(self._stale):
             self._put(id, self._render(accounts[id], ambiguous=self._is_marked(id)) if id in accounts else None)
         self.encoded = _encoded(listed)
-        self._stale, self._others = set(), others  # Only now, so that an error leaves it stale.
+        self._stale, self._others = set(), others  # Reset last, so that after an error the next call tries again.
         if (version := xxhash.xxh3_64_hexdigest(self.encoded)) != self.version:
             self.version = version
             self._body.clear()
@@ -166,7 +166,7 @@ class Directory(Feature):
         """Compare these accounts' names with all others. Return the accounts whose `Ambiguous` may have changed."""
         state, before, self._namesakes = self._replica.state, self._namesakes, None
         accounts, flipped = state.accounts.by_id, set[int]()
-        # An account that is not listed could have any name. So all are marked unless all can be compared.
+        # An unlisted account could have any name. So unless all are listed, every display name counts as ambiguous.
         if len(accounts) <= LISTED_MAX and (before or state.profiles):
             with self._services.faults.contained("comparing people's names"):
                 people = {
@@ -181,7 +181,7 @@ class Directory(Feature):
         state = self._replica.state
         if self._namesakes is not None and id in self._namesakes.marked:
             return True
-        # An external person is always marked, or they could try names, and learn from the mark who else has them.
+        # An external person's display name is always ambiguous, or they could try names to learn who else has them.
         is_unchecked = self._namesakes is None or state.accounts.by_id[id].is_external
         return is_unchecked and bool(state.profiles.of(id).display_name)
 

@@ -48,9 +48,10 @@ class Grant(Shape):
 def grants_of(
     state: ChatState, account: Account, now_ms: float, *, only_own: bool = False, catalog: Catalog = ENGLISH
 ) -> Steps[list[Grant]]:
-    """List an account's grants, newest first, and accounts last. `only_own`: only those that it may revoke itself.
+    """List an account's grants, newest first, but those of the kind `ACCOUNT` last.
 
-    An administrator may have thousands. The state can change after each, so the sources iterate over copies.
+    With `only_own`, list only the grants that the account may revoke itself. An administrator may have thousands, so
+    each grant is one step. The state can change between steps, so the helper generators iterate over copies.
     """
     sources = [
         _sign_on(catalog, state, account, now_ms, only_own),

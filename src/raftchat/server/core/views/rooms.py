@@ -80,7 +80,7 @@ def roster_of(services: Services, session: Session | None, key: bytes | None = N
 
 
 def people_in(services: Services, session: Session | None, key: bytes) -> list[Account]:
-    """Those who joined a public room and whom the session sees, or a private one's members. None is disabled."""
+    """Return the enabled accounts in a room. In a public room, return only those that the session sees."""
     return [*map(services.replica.state.accounts.by_id.__getitem__, roster_of(services, session, key).ids(key))]
 
 

@@ -1,6 +1,6 @@
-"""Serves small files, such as thumbnails and avatars, without ASGI and Starlette. Their handler runs unchanged.
+"""Serves small files, such as thumbnails and avatars, with the route's usual handler but without ASGI and Starlette.
 
-A file of several pieces goes through ASGI, because only that waits for a slow client.
+A file of several pieces goes through ASGI, because the fast path cannot wait for a slow client.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from raftchat.server.drivers.fast_path.cycle import MakeCycle
 
 
 class DownloadHead(CommandHead):
-    """The parsed head of a download, without its path, since a browser asks for all pictures with the same headers."""
+    """A download's parsed request head. It omits the path, since a browser sends the same headers for all pictures."""
 
     __slots__ = ()
 
@@ -31,19 +31,19 @@ class DownloadHead(CommandHead):
         try:
             size_bytes = self.services.replica.state.files.size_of(digest)
         except LogError:
-            return None  # The table is damaged. This runs within the parser, which could not answer that properly.
+            return None  # The table is damaged. Leave the request to ASGI, since the parser cannot send that error.
         if size_bytes is None or size_bytes > PIECE_MAX_BYTES:
             return None
         return partial(DownloadCycle, self, path, *found)
 
 
 class DownloadCycle(CommandCycle):
-    """Collects what the route's response sends, and writes it at once."""
+    """Runs one download: it collects the ASGI messages of the route's response, and writes them in one piece."""
 
     changes = False
 
     async def _receive(self) -> Message:
-        return {"type": "http.disconnect"}  # A download listens only after it has broken the connection.
+        return {"type": "http.disconnect"}  # `Download` calls this only after aborting the connection.
 
     async def _serve(self, request: Request) -> None:
         services, session, sent = self._services, session_of(request.scope), list[Message]()
@@ -55,7 +55,7 @@ class DownloadCycle(CommandCycle):
             try:
                 await (await self._handler(request))(request.scope, self._receive, send)
             finally:
-                # As in `App`, a login that ended during a wait replaces any answer.
+                # As in `App`: if the login has ended during a wait, refuse the request whatever the handler answered.
                 if not is_current(services, session):
                     raise refusal_of(services, session, self._credential)
                 require_login(services, session)

@@ -129,7 +129,8 @@ class Selection:
         is_download = method == "GET"
         if is_download and not is_bodiless:
             return None
-        # Any origin may ask for a file. But a foreign one may become a node's, so its CORS headers must not be cached.
+        # Any origin may ask for a file, but foreign ones go through ASGI: if such an origin later becomes a node's,
+        # its cached CORS headers would be wrong.
         if not passes_always(services, scope, with_cookie=credential.is_cookie and not is_download):
             return None
         named, cors = self._proxies.named_client(headers), cors_of(services, scope)

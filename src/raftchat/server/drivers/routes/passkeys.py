@@ -65,7 +65,7 @@ class AddedPasskey(Shape):
 
 
 async def _load_library() -> None:
-    """Import `webauthn` in a thread. In the event loop, that would stall all other requests for 0.1 s."""
+    """Import `webauthn` in a thread, because importing it in the event loop would stall all requests for 0.1 s."""
     await asyncio.to_thread(import_module, "webauthn")
 
 

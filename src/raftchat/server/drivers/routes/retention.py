@@ -41,7 +41,7 @@ from raftchat.server.drivers.routes.request import query_of, room_of
 log = logging.getLogger(__name__)
 
 _EXAMINED_MAX = 2_000
-"""Rooms that a dry run examines in detail. Each takes about 50 µs."""
+"""The most rooms that a dry run examines in detail. Each takes about 50 µs."""
 _CLUSTER = b""
 """Key of the cluster's policy; no room has it."""
 _EFFECTIVE = "Effective"

@@ -101,7 +101,7 @@ def headers(key: str, origin: str, contact: str, time_ms: int, ttl_s: int = TTL_
 
 
 async def load_library() -> None:
-    """Import `jwt` in a thread. In the event loop, the first push would stall all requests for 50 ms."""
+    """Import `jwt` in a thread, because importing it in the event loop would stall all requests for 50 ms."""
     if "jwt" not in sys.modules:
         await asyncio.to_thread(import_module, "jwt")
 

@@ -402,7 +402,7 @@ class RaftLink(PostLink, asyncio.Protocol):
                 self._carried += len(catching_up)
                 waiting[-1] = _Carrier(waiting[-1], partial(self._end_wait, catching_up, self._deadline_ms()))
         if batches:
-            # Batches that arrive in one read share their round of replication and their flush.
+            # One write lets the Raft process read the batches together, so they share one replication and one flush.
             self._send(b"".join([self._begin_batch(*batch) for batch in batches]))
 
     def _batches(

@@ -39,7 +39,7 @@ from raftchat.server.drivers.slack.web_api import Call, method
 _TYPES = {"public_channel": "channel", "private_channel": "group", "im": "im", "mpim": "mpim"}
 _STEP = 1000
 _ROOMS_PER_TURN = 100
-"""Rooms rendered in one turn of the worker's queue of lists, so that a long page does not hold up other requests."""
+"""How many rooms one job in the worker's queue of lists renders, so that a long page does not hold up other lists."""
 _INVITED_MAX = 1000
 _NOT_FOR_THIS_TYPE = "method_not_supported_for_channel_type"
 

@@ -17,7 +17,7 @@ from raftchat.server.drivers.slack.web_api import Call, method
 _LISTED_MAX = 2000
 """Without a `limit` Slack lists everybody, and many programs never look for a cursor."""
 _BATCH_SIZE = 50
-"""People who are rendered without a pause."""
+"""How many people `users.list` renders before other requests may run."""
 
 
 @method("users.list")
