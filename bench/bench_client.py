@@ -1,4 +1,4 @@
-"""Measures the CPU time of `SyncClient`'s iterators, beside that of `Client`'s."""
+"""Compares the CPU time of `SyncClient`'s iterators with that of `Client`'s."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def cpu_s(work: Callable[[], object]) -> float:
 
 
 def measure(url: str, room: str) -> list[tuple[float, float]]:
-    """For each of `FIGURES`, the seconds of `SyncClient` and of `Client`."""
+    """Return the CPU seconds of `SyncClient` and of `Client` for each of `FIGURES`."""
 
     def read() -> None:
         with SyncClient(url) as chat:

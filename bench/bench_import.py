@@ -1,4 +1,4 @@
-"""Measures the CPU time of an export and an import of a team, beside SQLite with a copy of the same files."""
+"""Compares the CPU time of a team's export and import with that of SQLite plus a copy of the same files."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The CPU time of Slack's lists and of an avatar, each beside a similar read of the REST API."""
+"""Compares the CPU time of Slack's list methods and of an avatar's download with similar reads of the REST API."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from raftchat.server.drivers.slack import ids
 PEOPLE, ROOMS, MESSAGES = 1000, 200, 100
 ROUNDS, REQUESTS = 9, 20
 PAGE = f"/rooms/room-0?limit={MESSAGES}"
-"""The page that reads are compared with. It is cached, but passes ASGI, since this client sends `Content-Length`."""
+"""The reference request. Its page is cached, but it goes through ASGI, since this client sends `Content-Length`."""
 
 
 async def measure(team: Team) -> list[tuple[str, float, str, float, int]]:
-    """For each read: its name and CPU time, what it is compared with, the ratio, and the highest allowed one."""
+    """Return for each read its name, CPU time, reference request, ratio to that request, and highest allowed ratio."""
     http = team.administrator
 
     async def cpu_s(path: str) -> float:

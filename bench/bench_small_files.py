@@ -1,4 +1,4 @@
-"""Measures the CPU time in which a node fetches many small files, beside reading, hashing and durably writing them."""
+"""Compares the CPU time that a node needs to fetch many small files with reading, hashing and durably writing them."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def share(cluster: Cluster, contents: list[bytes]) -> None:
 
 
 def restart_cpu_s(cluster: Cluster, *, without_files: bool) -> float:
-    """CPU time of both Raft processes, from the start of node 2 until it has all files."""
+    """Restart node 2, and return the CPU time that both Raft processes use until node 2 has all files."""
 
     def cpu_s(id: int) -> float:
         return sum(cluster[id].wait_processes().raft.cpu_times()[:2])

@@ -1,4 +1,4 @@
-"""Work that must not grow with what a team already has: applying an entry, and listing a changed profile.
+"""Measures work that must not grow with the team's size: applying a log entry, and listing a changed profile.
 
 All figures are CPU time.
 """
@@ -42,7 +42,7 @@ class _Chat:
         self.cost_s([raise_level(KNOWN, closed=False)])
 
     def cost_s(self, commands: Iterable[Command]) -> float:
-        """Apply the commands, and return the mean time of one."""
+        """Apply the commands, and return the mean CPU time for one command."""
         indexes = [self.log.command(command) for command in commands]
         began_s = time.thread_time()
         advance(self.state, self.log, indexes[0], indexes[-1])
@@ -52,7 +52,7 @@ class _Chat:
 
 
 def _reaction_s(count: int) -> float:
-    """Everybody reacts to one message, and takes it back, the last one first."""
+    """Return the mean CPU time of a reaction, when `count` people react to one message and undo it in reverse order."""
     chat = _Chat()
     chat.cost_s([*_registrations(count), Command(KIND_POST, b"hall", encode_post("u", "text"))])
     message, people = chat.log.last_index, list(chat.state.accounts.by_id)
@@ -67,7 +67,7 @@ def _invite_s(count: int) -> float:
 @pytest.mark.parametrize(
     ("what", "cost_s", "count"), [("reactions to a message", _reaction_s, 20_000), ("invites", _invite_s, 6_000)]
 )
-def test_an_entry_among_many(
+def test_a_reaction_or_an_invite_costs_the_same_among_ten_times_as_many(
     benchmark: BenchmarkFixture, what: str, cost_s: Callable[[int], float], count: int
 ) -> None:
     few_s, many_s = run_once(benchmark, lambda: (cost_s(count // 10), cost_s(count)))
@@ -75,7 +75,7 @@ def test_an_entry_among_many(
     add_figure(benchmark, f"applying one of {count:,} {what}", many_s * 1e6, "µs", **columns)
 
 
-def test_a_status_in_the_directory(benchmark: BenchmarkFixture, tmp_path: Path) -> None:
+def test_updating_the_list_of_people_after_one_status_changes(benchmark: BenchmarkFixture, tmp_path: Path) -> None:
     with running(tmp_path, config=FAST) as worker:
         office, directory = Team(worker), Directory.of(worker.server._services)
         office.commit(*_registrations(PEOPLE))

@@ -1,7 +1,9 @@
-"""Lists each route, Slack method, MCP tool, command and client call that outgrows its answer or stalls a worker.
+"""Finds each route, Slack method, MCP tool, command and client call that scales badly or stalls a worker.
 
-The same day is played on a small team and on one of ten times the size. While a row has no reason, the day is repeated,
-since the row may be chance. All times are CPU times. SWEEP_FOLDER keeps the teams there for the next run.
+One script of steps, called a *day*, runs on a small team and on one of ten times the size. A step is listed if its cost
+grows faster than the size of its answer, or if it stalls. While a listed step has no reason in `sweep/reasons.py`, the
+day is repeated to rule out noise. All times are CPU times. Set SWEEP_FOLDER to a folder to keep the teams for the next
+run.
 """
 
 from __future__ import annotations
@@ -27,7 +29,10 @@ from bench.sweep.team import built
 SCALE = 10
 STALL_MAX_S = 0.05
 TOLERANCE, NOISE_S, COMMAND_NOISE_S = 2, 0.005, 0.03
-"""A step may cost twice what its answer explains, and this much more. The system counts a command's time coarsely."""
+"""On the large team, a step may cost `TOLERANCE` times what its larger answer explains, plus the noise allowance.
+
+Commands get a larger allowance, because the system measures a child process's time coarsely.
+"""
 DAYS_MAX = 4
 BACKGROUND = "work in the background"
 
@@ -41,7 +46,7 @@ class Row(NamedTuple):
 
 
 def rows_of(small: list[Measures], large: list[Measures]) -> Iterator[Row]:
-    """Noise only adds time, so a step on the large team counts with its best day."""
+    """Yield a row for each step that grows or stalls. The large team's fastest run counts, as noise only adds time."""
     stalling = set()
     for key, title in large[0].titles.items():
         name, (few, many) = key[0], ([day.costs[key] for day in days] for days in (small, large))
@@ -55,7 +60,7 @@ def rows_of(small: list[Measures], large: list[Measures]) -> Iterator[Row]:
         if (stall_s := min(cost.stall_s for cost in many)) > STALL_MAX_S:
             stalling.add(key)
             yield Row(name, "stalls", by_name(STALLING).get(name, ""), f"{stall_s * 1e3:.0f} ms", title)
-    # What a timer begins hits another step each day.
+    # Background work stalls a different step in each run, so compare the longest remaining stall of each run.
     stall_s, title = min(
         max([*day.other_stalls, *((day.costs[key].stall_s, day.titles[key]) for key in day.costs.keys() - stalling)])
         for day in large

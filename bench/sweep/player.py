@@ -1,4 +1,4 @@
-"""Plays the stories of `tests/nodes/releases/day` on a built team, and measures each step that succeeds."""
+"""Runs the scripts of `tests/nodes/releases/day` on a generated team, and measures each step that succeeds."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ class Cost(NamedTuple):
 
 
 class Measures(NamedTuple):
-    """The measurements of one played day. A step's key is its name, and its number among the steps of that name."""
+    """The measurements of one run. A step's key is its name and its number among the steps of that name."""
 
     costs: dict[tuple[str, int], Cost]
     titles: dict[tuple[str, int], str]
@@ -91,7 +91,7 @@ class MeasuredDay(Day):
         self._probe.connect(str(self.folder / "probe"))
         self.http = self.stack.enter_context(_Http(self))
         self.start_commands()
-        # Some work is done only while somebody listens.
+        # Keep a WebSocket open, because the node does some work only for connected clients.
         page = self.socket("boss", PAGE)
         later(lambda: sum(map(len, page)))
         wait_until_idle(self.node)
@@ -109,7 +109,7 @@ class MeasuredDay(Day):
         return self.stack.enter_context(connect(f"ws{self.url[4:]}{path}", **options))
 
     def _node_cpu_s(self) -> float:
-        """Return the CPU time of the worker and of the Raft process's main thread. Its other threads are noise."""
+        """Return the CPU time of the worker and the Raft process's main thread. Other threads would only add noise."""
         raft_ns = Path(f"/proc/{self._processes.raft.pid}/schedstat").read_text().split()[0]
         return cpu_s(self._processes.workers[0].pid) + int(raft_ns) / 1e9
 
@@ -132,7 +132,7 @@ class MeasuredDay(Day):
             self.reached.add(step.name)
 
     def name_of(self, request: httpx2.Request, response: httpx2.Response) -> str:
-        """The name of the method, the tool or the route that a request has used, or "" if it was refused."""
+        """Return the name of the Slack method, MCP tool or route that a request used, or "" if it was refused."""
         method, path = request.method.replace("HEAD", "GET"), request.url.raw_path.decode().partition("?")[0]
         route = next((name for name in ROUTES if name.startswith(f"{method} ") and ROUTES[name].match(path)), "")
         name, worked = route, response.status_code < 400

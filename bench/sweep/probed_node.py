@@ -12,7 +12,7 @@ import time
 from raftchat.server.server import WorkerServer
 
 _LOOK_S = 0.005
-"""A stall is the CPU time between two looks, so it is overestimated by at most this."""
+"""The probe's sampling interval. A stall is the CPU time between two samples, so it may be too high by this much."""
 _serve = WorkerServer.serve
 
 

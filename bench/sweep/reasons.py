@@ -26,7 +26,7 @@ LEFT_OUT = {
     "Stops the node.": ("raft-chat recover", "raft-chat restart"),
     "Changes the machine.": ("raft-chat service", "raft-chat service install", "raft-chat service uninstall"),
 }
-"""A name that is neither swept nor listed here fails the benchmark. So does one that is both."""
+"""Maps a reason to the names that the sweep skips. Each name must be either measured or listed here, but not both."""
 
 AS_THE_TEAM = {
     "Reads the whole data directory.": (
@@ -61,7 +61,7 @@ AS_THE_TEAM = {
         "POST /me/passkeys/options",
     ),
 }
-"""By reason: the names whose cost may grow faster than their answers, but no faster than the team."""
+"""Maps a reason to the names whose cost may grow faster than their answers, but no faster than the team."""
 
 STALLING = {
     "One entry ends all tokens, invites and hooks that the account has made: here 4,500.": (

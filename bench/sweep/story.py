@@ -37,7 +37,7 @@ SOON = datetime.now(UTC) + timedelta(days=30)
 def played(history: History) -> Measures:
     with contextlib.ExitStack() as stack:
         play(day := MeasuredDay(stack, history))
-    # The released day expects a preflight to pass without --allow-origins.
+    # Ignore refused CORS preflights: the last release's script expects them to pass without --allow-origins.
     assert not (refused := [each for each in day.surprises if "OPTIONS" not in each]), "\n".join(refused)
     unlisted = (everything() - day.reached) ^ by_name(LEFT_OUT).keys()
     assert not unlisted, f"each needs either a step in {__name__} or a reason in LEFT_OUT: {sorted(unlisted)}"
@@ -80,7 +80,7 @@ def read_everything(day: MeasuredDay, popular: int) -> None:
     day.read("boss", f"/{library}legacy/build/pdf.min.mjs")
     for who in ("boss", "member"):
         with day.measured(f"{who}: a page's socket") as step, day.socket(who, PAGE) as page:
-            page.send('{"Key":"end"}')  # Its refusal follows the first frames.
+            page.send('{"Key":"end"}')  # The node refuses this frame, which marks the end of the initial frames.
             while not (frame := page.recv(TIMEOUT_S)).endswith('"Key":"end"}'):
                 step.answer_bytes += len(frame)
             step.name = "GET /ws"
@@ -127,7 +127,7 @@ def look_after_an_account(day: MeasuredDay, boss: Any) -> None:
     gil.revoke_session(gil.create_token().session.id)
     grants = [f"hook-{gil.create_hook('hall').id}" for _ in range(3)]
     gil.check_reset_link(link := boss.create_reset_link("gil").url)
-    gil.use_reset_link(link, PASSWORD)  # This suspends the hooks.
+    gil.use_reset_link(link, PASSWORD)  # The reset suspends gil's hooks, so that they can be confirmed.
     boss.confirm_grant(grants[0])
     day.run("boss", f"user confirm {grants[1]}")
     boss.revoke_grant(grants[2])
@@ -251,7 +251,7 @@ def make_the_other_calls(day: MeasuredDay, boss: Any, popular: int) -> None:
 
 
 def remove_the_largest(day: MeasuredDay, boss: Any, popular: int) -> None:
-    """Change and remove the largest things. Wait for the node's background work, so that no later step pays."""
+    """Change and remove the largest rooms and account. Wait for background work, so that no later step includes it."""
     ada = MeasuredClient(day, "ada")
     merged, deleted, hidden = BUSY_ROOMS
     boss.mark_all_read()

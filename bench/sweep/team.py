@@ -1,7 +1,7 @@
-"""The data directory of a team in which every number is a multiple of `size`. At size 10 it has 2,000 people.
+"""Builds the data directory of a team whose counts all scale with `size`. At size 10 it has 2,000 people.
 
-What one person has stays the same, except for the administrator `BOSS`, who has a share of everything. Everybody is in
-`hall`, which has the longest thread and the message with most reactions.
+The amount of data per person stays the same, except for the administrator `BOSS`, who has a share of everything.
+Everybody is in the room `hall`, which has the longest thread and the message with most reactions.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from tests.support.stand_ins.website import png
 from tests.support.waiting import wait_for
 
 PEOPLE, ROOMS, SHIFTS = 200, 100, 5
-"""These are multiplied by the team's size. A shift has 2,000 messages."""
+"""The counts at size 1, which are multiplied by the team's size. A shift is a period with 2,000 messages."""
 BOSS = name_of(ADMIN)
 POPULAR = "Who is coming?"
 """The text of the message that most people have answered and reacted to."""
@@ -47,7 +47,7 @@ class Team(team.Team):
         self._last_shift, size = shifts, shifts // SHIFTS
         self._names = self._names[: PEOPLE * size]
         self._rooms = [b"hall", b"lobby", *(room_name(number).encode() for number in range(2, ROOMS * size))]
-        # The first rooms have the same share at each size, so their histories grow with the team.
+        # The first five rooms get the same share of messages at each size, so their histories grow with the team.
         self._weights = list(accumulate(10 * size if rank < 5 else 1 for rank in range(len(self._rooms))))
 
     def _person(self) -> int:
@@ -124,7 +124,7 @@ def wait_until_idle(node: Node) -> None:
 
 
 async def _furnish(url: str, size: int) -> None:
-    """Add what administrators make. Requests also leave their audit records."""
+    """Add profiles, tokens, invites, hooks, bots and the like through the API, which also fills the audit log."""
     later = datetime.now(UTC) + timedelta(days=300)
 
     async def furnish(number: int) -> None:

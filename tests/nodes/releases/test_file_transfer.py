@@ -1,4 +1,4 @@
-"""A node that has lost its files gets them from a node of the last release, and the other way round."""
+"""Nodes of this version and of the last release fetch lost files from each other."""
 
 import shutil
 

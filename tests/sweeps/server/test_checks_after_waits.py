@@ -369,7 +369,9 @@ def test_the_list_of_accounts_is_not_shown_after_a_demotion(scene: Scene, monkey
     ("asked", "shown"),
     [("GET /me/grants", "of yan"), ("GET /users/ada/grants", "of yan"), ("POST /slack/api/users.list", "yan@")],
 )
-def test_a_long_list_shows_nothing_for_administrators_after_a_demotion(scene: Scene, asked: str, shown: str) -> None:
+def test_a_long_list_omits_what_only_administrators_see_if_its_reader_is_demoted_meanwhile(
+    scene: Scene, asked: str, shown: str
+) -> None:
     scene.send("ada", "POST /users/yan/tokens", {})
     scene.send("ada", "PUT /users/yan/profile", {"Email": "yan@example.org"})
     assert shown in scene.send("ada", asked).text

@@ -1,4 +1,4 @@
-"""The indexes of the team's invites give what a search through all of them would, without that search."""
+"""The indexes of the team's invites give the same results as a scan of all invites, without scanning them."""
 
 from __future__ import annotations
 

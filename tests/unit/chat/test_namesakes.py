@@ -13,12 +13,12 @@ TEAM = {"ann": "Ann Lee", "ben": "Ben Okafor", "carla": "", "max": "Max Cope", "
 
 
 def mistakable(people: dict[str, str], others: Iterable[str] = ()) -> set[str]:
-    """Return the marked accounts. `people`: the display names, by account name."""
+    """Return the names of the accounts whose shown name is ambiguous. `people` maps account names to display names."""
     users = list(people)
     return {users[id] for id in Namesakes().update(dict(enumerate(people.items())), others)}
 
 
-def test_marks_after_many_changes_equal_those_of_a_new_comparison() -> None:
+def test_incremental_updates_find_the_same_ambiguous_names_as_a_full_comparison() -> None:
     random, followed, people = Random(1), Namesakes(), dict[int, tuple[str, str] | None]()
     for _ in range(300):
         names = random.choice(("ann", "ben", "carla")), random.choice(("", "", "Ann", "Ann (CEO)", "Ben", "Grafana"))

@@ -1,4 +1,4 @@
-"""A roster gives the same people as `is_in_room`, without asking it for each account."""
+"""A roster lists the same people as `is_in_room`, without calling that function for each account."""
 
 import pytest
 

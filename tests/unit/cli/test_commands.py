@@ -48,7 +48,7 @@ def test_who_starts_a_node_does_not_wait_for_the_other_commands() -> None:
 
 
 def imported_by(code: str, *arguments: str) -> set[str]:
-    """The modules that a new Python has imported when `code` has ended successfully."""
+    """Run `code` in a new Python process, which must succeed, and return the modules that it has imported."""
     code = f"import atexit, sys; atexit.register(lambda: print(*sys.modules, file=sys.stderr)); {code}"
     done = subprocess.run([sys.executable, "-c", code, *arguments], capture_output=True, check=True, text=True)
     return set(done.stderr.splitlines()[-1].split())
@@ -62,7 +62,7 @@ def test_command_that_asks_a_node_imports_no_asyncio_httpx2_or_storage_code() ->
 
 
 @pytest.mark.slow
-def test_the_programs_help_imports_no_command() -> None:
+def test_top_level_help_imports_no_command() -> None:
     assert not {*COMMANDS.values(), "raftchat.config", "ssl"} & imported_by(RUN, "--help")
 
 
@@ -75,5 +75,5 @@ def test_a_post_imports_no_websockets_no_classes_of_answers_and_nothing_of_the_s
 
 
 @pytest.mark.slow
-def test_the_programs_help_has_the_current_texts_of_the_commands() -> None:
+def test_top_level_help_has_the_current_texts_of_the_commands() -> None:
     assert command_overview.PATH.read_text("utf-8") == command_overview.source(), "run `make reference`"

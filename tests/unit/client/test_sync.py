@@ -224,7 +224,7 @@ def test_an_iterator_calls_the_loop_thread_once_for_each_page_and_reads_no_page_
 
 
 def arrive(stream: SyncStream, *frames: dict | Exception) -> None:
-    """Queue these as if the stream's connection had delivered them together."""
+    """Queue the frames as if the stream's connection had delivered them together."""
 
     async def queue() -> None:
         for frame in frames:

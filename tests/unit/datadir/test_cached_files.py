@@ -1,4 +1,4 @@
-"""A read that never waits for the disk gives the whole file or nothing."""
+"""`read_if_cached` returns either the whole file or None."""
 
 import os
 
@@ -28,7 +28,7 @@ def test_a_missing_file_a_folder_and_a_file_of_another_size_are_not_read(path):
     assert [read_if_cached(*each) for each in others] == [None] * 4
 
 
-def test_no_descriptor_stays_open(path):
+def test_a_read_leaves_no_file_descriptor_open(path):
     before = set(os.listdir("/proc/self/fd"))
     assert [read_if_cached(path, size_bytes) for size_bytes in (7, 8)] == [b"content", None]
     assert set(os.listdir("/proc/self/fd")) <= before

@@ -61,7 +61,7 @@ def test_jsonl_import_names_unknown_fields_of_messages_and_of_nested_objects(tmp
     assert fields_in(Outcome(tmp_path, ("jsonl", path))) == nested | {"Members.Ownr", "Attachments", "Offset"}
 
 
-def test_jsonl_import_does_not_name_the_fields_of_a_moved_message_because_it_keeps_them(tmp_path):
+def test_jsonl_import_keeps_the_fields_of_a_moved_message_and_does_not_report_them_as_unknown(tmp_path):
     post = {"RoomName": "ops", "PostedAt": "2020-01-02T00:00:00Z", "User": "zoe", "Message": "hi", "NoAccount": True}
     moved = {"PostedAt": "2020-01-01T00:00:00.000Z"}
     path = lines(tmp_path / "team.jsonl", {"Account": "zoe"}, post | {"Moved": {"ID": 7, **moved, **NEW}})

@@ -1,4 +1,4 @@
-"""Imports and exports work in batches. These tests count that work, and check the edges of the batches."""
+"""Imports and exports work in batches. These tests count their operations, and check the batches' boundaries."""
 
 import json
 import math
@@ -33,7 +33,7 @@ def team(folder, count, rooms="a", **more):
     return "jsonl", lines(folder / "team.jsonl", {"Account": "ada"}, *posts)
 
 
-def test_import_applies_each_reaction_once_and_many_together(tmp_path, monkeypatch):
+def test_import_applies_reactions_in_batches_and_each_only_once(tmp_path, monkeypatch):
     row = state.COMMANDS[KIND_REACTION]
     monkeypatch.setitem(state.COMMANDS, KIND_REACTION, row._replace(apply=(apply := mock.Mock(wraps=row.apply))))
     monkeypatch.setattr(spill, "advance", advance := mock.Mock(wraps=spill.advance))
@@ -68,7 +68,7 @@ def files_in(folder, names):
     return [{"Path": name} for name in names]
 
 
-def test_import_flushes_its_files_in_batches_and_all_before_it_notes_them_as_stored(tmp_path, monkeypatch):
+def test_import_flushes_its_files_in_batches_and_before_it_commits_their_rows(tmp_path, monkeypatch):
     events, connect = [], sqlite3.connect
 
     def tracing(path):
@@ -126,7 +126,7 @@ def test_export_renders_a_rooms_messages_together_and_keeps_their_order(tmp_path
     assert (head["Messages"], render.call_count) == (9, renderings)
 
 
-def test_export_flushes_its_files_in_batches_and_all_before_it_gets_its_name(tmp_path, monkeypatch):
+def test_export_flushes_its_files_in_batches_and_before_the_export_gets_its_final_name(tmp_path, monkeypatch):
     imported(tmp_path / "data", team(tmp_path, 1, Files=files_in(tmp_path, "xyz")))
     flushed = []
 

@@ -29,7 +29,7 @@ CONTENTS = [b"the file with the number %d" % number for number in range(5)] + [b
 
 
 class Team:
-    """Node 1 lacks the files, and nodes 2 and 3 have them. It is also node 1's `Sources`."""
+    """Three nodes' file stores: node 1 lacks the files that nodes 2 and 3 have. This class is node 1's `Sources`."""
 
     def __init__(self, root: Path) -> None:
         self.nodes = {id: LocalFiles(Config(), str(root / str(id)), self, lambda: 1, lambda: None) for id in (1, 2, 3)}
@@ -103,7 +103,7 @@ def test_only_the_first_file_may_exceed_the_size_of_a_batch(team: Team, monkeypa
     assert len(team.asked) == requests
 
 
-def test_a_peer_that_knows_no_batches_sends_the_files_one_by_one(team: Team) -> None:
+def test_a_peer_without_support_for_batches_sends_the_files_one_by_one(team: Team) -> None:
     team.understood = lambda request: {name: value for name, value in request.items() if name != "More"}
     team.catch_up()
     team.require_all()

@@ -181,7 +181,7 @@ def test_an_at_sign_is_escaped_only_where_it_could_mention() -> None:
 
 
 def typed(*spans: Any, **members: Any) -> dict[str, Any]:
-    """A message as Slack's export has it."""
+    """Return a message in the form of Slack's export."""
     return {"type": "message", "text": "notice", "blocks": [rich(*spans) | {"block_id": "x"} | members]}
 
 
@@ -204,7 +204,7 @@ WORDS = {"type": "text", "text": " a *b* @c\n"}
         (typed(WORDS) | {"attachments": ["more"]}, False),
     ],
 )
-def test_one_typed_paragraph_skips_the_general_conversion_and_reads_the_same(
+def test_one_typed_paragraph_skips_the_general_conversion_and_gives_the_same_text(
     monkeypatch: pytest.MonkeyPatch, payload: dict[str, Any], is_one_paragraph: bool
 ) -> None:
     monkeypatch.setattr(message, "converted", general := mock.Mock(wraps=converted))

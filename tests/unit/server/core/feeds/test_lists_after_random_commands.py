@@ -1,4 +1,4 @@
-"""The lists of people and of avatars are updated by events. After any command, they must equal new lists.
+"""Events update the lists of people and of avatars. After any command, they must equal lists built from scratch.
 
 So a command that changes an account, a profile or an avatar without noting its event fails here.
 """
@@ -25,7 +25,7 @@ from tests.support.server.faults import strict_faults
 
 
 class Socket:
-    """Keeps both lists as a client would, from the frames."""
+    """A fake socket that builds the lists of people and of avatars from the frames it gets, as a client would."""
 
     def __init__(self) -> None:
         self.people, self.version, self.avatars, self.logo = {}, None, {}, None
@@ -80,7 +80,7 @@ def check_seed(seed: int) -> None:
                 feed.detach(subscription)
         worker.follow(state.journal.take())
         connected |= {id: worker.connect(each) for id, each in state.accounts.by_id.items() if id not in connected}
-        if random.random() < 0.25:  # Several changes often share a frame.
+        if random.random() < 0.25:  # Tick only sometimes, so that several changes share a frame.
             for feed in worker.feeds:
                 feed.tick()
             anew = Worker(state)
@@ -92,5 +92,5 @@ def check_seed(seed: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", [7, 34])
-def test_an_old_socket_knows_the_same_people_and_avatars_as_a_new_one(seed: int) -> None:
+def test_a_socket_that_followed_all_changes_knows_the_same_people_and_avatars_as_a_new_one(seed: int) -> None:
     check_seed(seed)

@@ -1,4 +1,4 @@
-"""Small files on the fast path: their answers are those of ASGI, and no check is skipped."""
+"""The fast path gives the same answers for small files as ASGI does, and skips no check."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ async def post(team: Team, data: bytes = PICTURE) -> int:
 
 
 async def answer(team: Team, connection: Connection) -> tuple[bytes, list[bytes], bytes]:
-    """Status, sorted headers and body. The file may be read in a thread."""
+    """Wait for the response, since a thread may be reading the file. Return its status, sorted headers and body."""
     async with asyncio.timeout(30):
         while not connection.protocol.cycle.response_complete:
             await team.worker.settle()
@@ -102,7 +102,7 @@ def test_a_download_gets_the_same_answer_on_the_fast_path_as_through_asgi(tmp_pa
 
 @pytest.mark.slow  # Needs a real disk: tmpfs cannot read without waiting.
 @with_team
-async def test_a_small_file_in_memory_needs_no_parser_no_thread_and_one_search_for_its_message(team: Team) -> None:
+async def test_a_small_cached_file_needs_no_parsing_no_thread_and_only_one_check_of_rights(team: Team) -> None:
     await post(team)
     await post(team, other := PICTURE + b"2")
     if read_if_cached(WorkerFiles.of(team.worker.services).store.path(DIGEST), len(PICTURE)) is None:
@@ -129,7 +129,9 @@ async def test_a_large_or_unknown_file_goes_through_asgi_even_if_the_headers_are
 
 @pytest.mark.parametrize("fields", [(), (f"If-None-Match: {TAG}",)], ids=["200", "304"])
 @pytest.mark.parametrize(("change", "status"), [("revocation", b"401"), ("deletion", b"404"), ("privacy", b"404")])
-def test_a_lagging_worker_refuses_a_file_after_a_change_elsewhere(tmp_path, change, status, fields) -> None:
+def test_a_lagging_worker_refuses_a_file_whose_access_was_ended_on_another_node(
+    tmp_path, change, status, fields
+) -> None:
     async def scenario(team: Team) -> None:
         message, bob = await post(team), await team.worker.commit(accounts.register("bob", "hash"))
         kind, login = accounts.SessionKind.API, "Authorization: Bearer bob"

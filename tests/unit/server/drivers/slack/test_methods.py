@@ -372,7 +372,7 @@ def test_rooms_are_listed_by_type_joined_left_and_given_a_topic(space: Workspace
     assert space.ask("GET", "/rooms/hall/topic").json() == {"Topic": "On call: @zoe & @yan"}
 
 
-def test_a_list_of_rooms_counts_members_without_asking_for_each_account(space: Workspace, monkeypatch) -> None:
+def test_a_list_of_rooms_counts_members_without_testing_each_account(space: Workspace, monkeypatch) -> None:
     space.room("lab")
     for number in range(20):
         space.commit(register(f"person{number}", "hash"))
@@ -391,7 +391,7 @@ def test_a_long_list_of_rooms_takes_several_turns_in_the_queue(space: Workspace,
     monkeypatch.setattr(conversations, "_ROOMS_PER_TURN", 2)
     monkeypatch.setattr(ReadQueue, "run", lambda *arguments: turns.append(arguments) or run(*arguments))
     assert [channel["id"] for channel in space.bot.conversations_list()["channels"]] == rooms
-    assert len(turns) == 3  # One finds the rooms.
+    assert len(turns) == 3  # One turn finds the rooms, and two render them.
 
 
 @pytest.mark.slow

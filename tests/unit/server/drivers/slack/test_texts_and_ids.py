@@ -91,8 +91,8 @@ def test_a_message_is_the_same_after_the_way_to_mrkdwn_and_back() -> None:
         assert markdown_of({"text": to_mrkdwn(markdown, NAMES)}, USERS, CHANNELS) == markdown, seed
 
 
-def test_a_text_that_counts_as_plain_is_one_that_the_whole_conversion_only_escapes(monkeypatch) -> None:
-    monkeypatch.setattr(markdown_inline, "_INLINE_SIGN", re.compile(""))  # Else `rewritten` has a shortcut too.
+def test_escaping_a_plain_text_gives_the_same_result_as_the_full_conversion(monkeypatch) -> None:
+    monkeypatch.setattr(markdown_inline, "_INLINE_SIGN", re.compile(""))  # Turn off the shortcut in `rewritten`.
     around = (
         "{0}ann",
         "{0} a",
