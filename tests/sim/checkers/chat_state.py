@@ -179,8 +179,9 @@ class ChatStates(Checker):
 
 def apply_in_run(state: ChatState, entry: Entry) -> bool:
     """Apply an entry that is no command, as a batch of its own. False: it is a post that is refused."""
-    if entry.kind == KIND_POST and principals.refusal(state, entry):
-        advance(state, _Alone(entry), entry.index, entry.index)  # Its session has ended, or it is a copy.
+    if entry.kind == KIND_POST and (principals.refusal(state, entry) or principals.missing_room(state, entry)):
+        # Its session has ended, its room is missing, or it is a copy.
+        advance(state, _Alone(entry), entry.index, entry.index)
         return bool(moved_by(state, entry))
     apply_runs(state, entry.index, [run_of(entry)])
     settings = state.room_settings
