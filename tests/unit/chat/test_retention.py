@@ -70,6 +70,27 @@ def test_a_dry_run_pauses_after_each_room_and_skips_one_that_is_removed_meanwhil
     assert losses(at_once(steps)) == expected
 
 
+@pytest.mark.parametrize(
+    ("trimmed", "expected"), [(b"a", {"a": 3, "b": 2}), (b"b", {"a": 3}), (b"c", {"a": 2, "b": 2})]
+)
+def test_a_dry_run_does_not_take_from_other_rooms_what_retention_removes_during_a_pause(trimmed, expected):
+    log, state = rooms_with(4, 4, 4)
+    half = Policy(max_messages=2)
+    steps = dry_run(state, log, 10**6, cluster=Policy(max_messages=7), rooms={b"a": half, b"b": half}, rooms_max=10)
+    next(steps)  # Only `a` is measured.
+    carry_out(log, state, planned(log, state, 10**6, rooms={trimmed: half}), 10**6)
+    assert losses(at_once(steps)) == expected
+
+
+def test_a_dry_run_does_not_count_a_later_post_to_a_room_that_it_would_remove():
+    log, state = rooms_with(1, 2)
+    steps = dry_run(state, log, 10**6, cluster=Policy(max_rooms=1, max_messages=1), rooms={}, rooms_max=10)
+    next(steps)
+    log.post(b"a", time_ms=10**6)
+    advance(state, log, log.last_index, log.last_index)
+    assert losses(at_once(steps)) == {"a": 1, "b": 1}
+
+
 def test_without_policies_nothing_goes_and_nothing_is_looked_up():
     log, state = rooms_with(3, 2)
     made = planned(log, state, 10**15)

@@ -185,7 +185,7 @@ class _Planner:
         self._left = len(state.rooms) if rooms_max is None else rooms_max
         """Rooms that may still be changed."""
         self._faults = faults
-        self._removed: dict[bytes, Room] = {}
+        self._removed: dict[bytes, RoomLoss] = {}
         self._cuts: dict[bytes, _Cut] = {}
         self._waiting: dict[bytes, int] = {}
         """The future floors of rooms that exceed their own limits but are left to a later plan."""
@@ -197,7 +197,7 @@ class _Planner:
         at_once(self._measure(look_at_all=look_at_all))
         if messages_max is not None:
             self._shorten(messages_max)
-        self._plan.commands = [remove_room(key, room.last_id) for key, room in self._removed.items()]
+        self._plan.commands = [remove_room(key, loss.below - 1) for key, loss in self._removed.items()]
         self._plan.commands += _split(map(trim_json, self._trims()), record_size_max_bytes)
         return self._with_losses()
 
@@ -256,7 +256,8 @@ class _Planner:
 
     def _remove_rooms(self, keys: list[bytes]) -> None:
         for key in self._take(keys):
-            room = self._removed[key] = self._state.rooms[key]
+            room = self._state.rooms[key]
+            self._removed[key] = RoomLoss(key, room.count, room.bytes, removed=True, below=room.last_id + 1)
             self._messages, self._bytes = self._messages - room.count, self._bytes - room.bytes
 
     # Removing messages
@@ -282,11 +283,19 @@ class _Planner:
         oldest = self._least((first_id, key) for key, first_id in due.items())
         others = self._left // _CLUSTERS_SHARE if share and len(oldest) > self._left else 0
         self._left -= others
+        kept_messages = kept_bytes = 0
         for key in self._take([key for _, key in oldest]):
-            if key in rooms:  # The room may have been removed while a dry run was paused.
+            if (room := rooms.get(key)) is not None:  # The room may have been removed while a dry run was paused.
                 self._cut(key, self._own_limits(key))
+                if cut := self._cuts.get(key):
+                    kept_messages += room.count - cut.messages
+                    kept_bytes += room.bytes - cut.bytes
             yield
         self._left += others
+        # The totals may have changed during the pauses. A room that was cut counts as it was then, the others as now.
+        planned = [rooms[key] for key in (*self._removed, *self._cuts) if key in rooms]
+        self._messages = rooms.message_count - sum(room.count for room in planned) + kept_messages
+        self._bytes = rooms.size_bytes - sum(room.bytes for room in planned) + kept_bytes
 
     def _own_limits(self, key: bytes) -> _Limits:
         room, policy = self._state.rooms[key], self._policies.get(key, _NO_POLICY)
@@ -402,11 +411,11 @@ class _Planner:
 
     def _shorten(self, left: int) -> None:
         """Leave all but `left` of the planned messages to later plans."""
-        for number, (key, room) in enumerate(list(self._removed.items())):
-            if number and room.count > max(0, left):
+        for number, (key, loss) in enumerate(list(self._removed.items())):
+            if number and loss.messages > max(0, left):
                 del self._removed[key]
                 self._plan.more = True
-            left -= room.count
+            left -= loss.messages
         for key, cut in list(self._cuts.items()):
             if cut.messages > left:
                 del self._cuts[key]
@@ -418,8 +427,7 @@ class _Planner:
     # Building the result
 
     def _with_losses(self) -> Plan:
-        for key, room in self._removed.items():
-            self._plan.rooms.append(RoomLoss(key, room.count, room.bytes, removed=True, below=room.last_id + 1))
+        self._plan.rooms += self._removed.values()
         for key, cut in self._cuts.items():
             self._plan.rooms.append(RoomLoss(key, cut.messages, cut.bytes, removed=False, below=cut.floor))
         return self._plan
