@@ -18,9 +18,10 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.commands import KIND_POST, Command, delete_message
+from raftchat.chat.commands import KIND_POST, Command, delete_message, set_retention
 from raftchat.chat.files.commands import note_upload
 from raftchat.chat.hooks.commands import remove_hook
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team import commands as team_commands
@@ -148,10 +149,13 @@ def code_of(answer: httpx2.Response) -> str:
     (Wait.BODY, "demotion", "ada", "PUT /users/bob/role", {"Role": "admin"}, "admin_only"),
     (Wait.BODY, "demotion", "ada", "POST /raft/transfer", {}, "admin_only"),
     (Wait.READ_ROUND, "removal", "yan", f"DELETE {ROOM}?dry_run=true", None, "admin_only"),
+    (Wait.TIME_SLICE, "removal", "yan", f"DELETE {ROOM}?dry_run=true", None, "admin_only"),
     (Wait.READ_ROUND, "revocation", "yan", f"DELETE {ROOM}?dry_run=true", None, "token_invalid"),
     (Wait.READ_ROUND, "removal", "yan", f"DELETE {ROOM}/retention?dry_run=true", None, "admin_only"),
     (Wait.READ_ROUND, "demotion", "ada", "PUT /retention?dry_run=true", {"MaxAge": "1d"}, "admin_only"),
     (Wait.READ_ROUND, "revocation", "ada", "PUT /retention?dry_run=true", {"MaxAge": "1d"}, "token_invalid"),
+    (Wait.TIME_SLICE, "demotion", "ada", "PUT /retention?dry_run=true", {"MaxMessages": 1}, "admin_only"),
+    (Wait.TIME_SLICE, "removal", "yan", f"PUT {ROOM}/retention?dry_run=true", {"MaxMessages": 1}, "admin_only"),
     (Wait.STORING, "demotion", "ada", "PUT /team/logo", PNG, "admin_only"),
 )
 def test_the_worker_refuses_and_proposes_nothing(
@@ -377,6 +381,16 @@ def test_a_long_list_omits_what_only_administrators_see_if_its_reader_is_demoted
     assert shown in scene.send("ada", asked).text
     with during(scene.worker, Wait.TIME_SLICE, scene.change("demotion", "ada")):
         assert shown not in scene.send("ada", asked).text
+
+
+def test_a_dry_run_shows_no_other_room_to_an_owner_who_is_demoted_meanwhile(scene: Scene) -> None:
+    scene.commit(set_member(NAME.encode(), scene.account("ada"), RoomRole.OWNER, ADMIN))
+    scene.say("hall", TEXT)
+    scene.commit(set_retention(b"hall", Policy(max_messages=1)))
+    asked = "ada", f"PUT {ROOM}/retention?dry_run=true", {"MaxMessages": 1}
+    assert "hall" in scene.send(*asked).text
+    with during(scene.worker, Wait.TIME_SLICE, scene.change("demotion", "ada")):
+        assert [room["Name"] for room in scene.send(*asked).json()["Rooms"]] == [NAME]
 
 
 def test_the_list_of_grants_leaves_out_an_account_that_is_deleted_meanwhile(scene: Scene) -> None:

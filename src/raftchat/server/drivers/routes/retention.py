@@ -176,7 +176,10 @@ async def _dry_run(services: Services, request: Request, key: bytes, policy: Pol
         references = services.replica.state.files.references
         size_bytes = references.bytes_in(key) if key else references.size_bytes
         shown["FileBytes"] = max(0, size_bytes - policy.max_file_bytes)
-    return json_response(services, {**shown, **await _held_back(services, key, policy)})
+    shown |= await _held_back(services, key, policy)
+    if (await _manager(services, request, key)).owner_of != manager.owner_of:
+        return await _dry_run(services, request, key, policy)  # The role has changed, and an owner sees no other rooms.
+    return json_response(services, shown)
 
 
 async def _held_back(services: Services, key: bytes, policy: Policy | None) -> dict[str, Any]:

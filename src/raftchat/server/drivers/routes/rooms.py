@@ -259,9 +259,9 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
     manager = await room_manager(services, caller_of(scope), key, erases=True)
     if Query(scope["query_string"], services.config).flag("dry_run", strict=True):
         await services.wait_current()
+        shown = await dry_run_json(services, manager.session, _losses(services, key))
         await room_manager(services, caller_of(scope), key, erases=True)  # The right may have ended meanwhile.
         require_current(services, manager.session)
-        shown = await dry_run_json(services, manager.session, _losses(services, key))
         await json_response(services, shown)(scope, receive, send)
         return
     if not _exists(services, key):
