@@ -29,7 +29,8 @@ class Following(Feature):
         """
         replica, state = self._replica, self._replica.state
         thread = state.threads.get(key, root)
-        if (thread is not None and thread.is_begun) or (key, root) in self._beginning:
+        # An earlier command may still wait for its batch. A second one does no harm.
+        if (thread is not None and thread.is_begun) or ((key, root) in self._beginning and not at_once):
             return
         accounts: set[int | None] = set()
         # Replies from before feature level 3 made nobody follow.

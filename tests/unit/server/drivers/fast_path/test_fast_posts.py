@@ -17,11 +17,14 @@ from raftchat.chat.accounts.externals import AddToRoom
 from raftchat.chat.attention.threads import KIND_THREAD
 from raftchat.chat.commands import KIND_POST, delete_message, remove_room
 from raftchat.chat.conversation.commands import react
+from raftchat.chat.moves.moves import BeginMove
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
-from raftchat.server.core.actions import message_fields
+from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.actions import message_fields, moving
+from raftchat.server.core.actions.thread_followers import Following
 from raftchat.server.drivers.fast_path import permits
 from tests.support.server.posting_team import COOKIE, GUEST, ROOT, TOKEN, Team, answer, request, with_team
 
@@ -340,6 +343,17 @@ async def test_first_replies_share_one_batch_for_the_commands_that_begin_their_t
     await team.answers(*(request(ReplyTo=root["ID"]) for root in roots))
     assert team.raft.proposals == [3, 3]
     assert [entry.kind for entry in team.worker.new_entries()] == [KIND_THREAD] * 3 + [KIND_POST] * 3
+
+
+@with_team
+async def test_a_move_does_not_overtake_the_waiting_command_that_begins_its_thread(team: Team) -> None:
+    root, moved = (each["ID"] for each in await team.answers(request(), request(room="b")))
+    services = team.worker.services
+    team.worker.new_entries()
+    Following.of(services).begin_to_reply(b"a", root)  # As for a first reply, which waits for its batch.
+    moving._begin_threads(services, b"b", moved, b"a", root)
+    await commit_change(services, BeginMove(moved, team.ann, "a", root, True, False).command(b"b"))
+    assert team.worker.new_entries()[0].kind == KIND_THREAD
 
 
 @with_team
