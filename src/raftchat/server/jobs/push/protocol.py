@@ -102,7 +102,8 @@ def headers(key: str, origin: str, contact: str, time_ms: int, ttl_s: int = TTL_
 
 async def load_library() -> None:
     """Import `jwt` in a thread, because importing it in the event loop would stall all requests for 50 ms."""
-    if "jwt" not in sys.modules:
+    # A module is listed as soon as its import begins. Using it then would block the loop until that import ends.
+    if not hasattr(sys.modules.get("jwt"), "encode"):
         await asyncio.to_thread(import_module, "jwt")
 
 

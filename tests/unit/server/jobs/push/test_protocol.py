@@ -2,12 +2,25 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
+import sys
+from types import ModuleType
+from unittest.mock import patch
 
 import jwt
 
 from raftchat.server.jobs.push import protocol
 from raftchat.server.jobs.push.protocol import from_text, to_text
+
+
+def test_a_push_waits_in_a_thread_only_while_the_library_is_not_fully_imported() -> None:
+    with patch.object(protocol, "import_module") as import_module:
+        asyncio.run(protocol.load_library())
+        assert not import_module.called
+        with patch.dict(sys.modules, jwt=ModuleType("jwt")):
+            asyncio.run(protocol.load_library())
+        assert import_module.called
 
 
 def test_the_example_of_rfc_8291_is_encrypted_to_its_bytes() -> None:
