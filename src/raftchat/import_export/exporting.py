@@ -47,7 +47,7 @@ log = logging.getLogger(__name__)
 
 _BATCH_ENTRIES_MAX = 8192
 _BATCH_BYTES = 4 << 20
-"""The approximate size of the messages that are rendered together, if they are of average size."""
+"""The messages of one stretch of the log are rendered together. Their records have at most this size."""
 _NAMES_CACHED_MAX = 1 << 16
 
 
@@ -236,8 +236,7 @@ class _Export:
         head = {"Export": VERSION, "ReservedNames": list(self._reserved_names()), "LeftOut": self.left_out}
         keys = [key for key in self._keys if key in state.rooms]
         total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
-        span = min(_BATCH_ENTRIES_MAX, 1 + _BATCH_BYTES * total // max(1, size_bytes))
-        messages = sum(self._count(key, after, span) for key in keys)
+        messages = sum(self._count(key, after) for key in keys)
         head |= {"Covers": (after, state.applied_index), "Messages": messages, "Partial": not self._is_whole}
         team = self._line(TeamExported(head, self._is_whole, self._copy))
         yield {name: value for name, value in team.items() if name != "Groups" or self._people is None}
@@ -249,7 +248,7 @@ class _Export:
             yield room | self._lines_of(key)
         done = 0
         on_progress(0, size_bytes)
-        for batch in self._batches(keys, span):
+        for batch in self._batches(keys, after):
             posts = [(post["ID"], key, post) for key, ids in batch for post in self._posts(key, ids, after)]
             for id, key, post in sorted(posts, key=itemgetter(0)):
                 if state.purges.by_id and self._waits_for_purge(post):
@@ -286,27 +285,44 @@ class _Export:
         settings = _SETTINGS.get(type(exported), ())
         return {name: value for name, value in exported.line.items() if value or name in settings}
 
-    def _batches(self, keys: list[bytes], span: int) -> Iterator[list[tuple[bytes, Sequence[int]]]]:
-        """Yield the rooms' messages in batches that cover `span` log entries. A batch lists (room's key, IDs) pairs."""
-        above, end = self._reader.above, self._state.applied_index
-        waiting = sorted((id, key) for key in keys for id in above(key, self._state.rooms[key].floor - 1, 1, end))
-        while waiting:  # `waiting` is a heap with the next message of each room.
-            last, batch = min(end, waiting[0][0] + span - 1), list[tuple[bytes, Sequence[int]]]()
-            while waiting and waiting[0][0] <= last:
-                first, key = heapq.heappop(waiting)
-                batch.append((key, above(key, first - 1, span, last)))
-                for id in above(key, last, 1, end):
-                    heapq.heappush(waiting, (id, key))
-            yield batch
+    def _batches(self, keys: list[bytes], after: int) -> Iterator[list[tuple[bytes, Sequence[int]]]]:
+        """Yield the IDs of these rooms' messages, grouped by room, for each stretch of the log in turn.
 
-    def _count(self, key: bytes, after: int, span: int) -> int:
+        The messages up to `after` do not count for the size of a stretch, because they are not rendered.
+        """
+        above, end, span = self._reader.above, self._state.applied_index, _BATCH_ENTRIES_MAX
+        waiting = sorted((id, key) for key in keys for id in above(key, self._state.rooms[key].floor - 1, 1, end))
+        while waiting:  # A heap of each room's next message.
+            start, rooms = waiting[0][0], []
+            last = min(end, start + span - 1)
+            while waiting and waiting[0][0] <= last:
+                rooms.append(heapq.heappop(waiting))
+            while last > start and self._is_too_large(rooms, after, last):
+                last = (start + last) // 2
+            span = min(_BATCH_ENTRIES_MAX, 2 * (last - start + 1))
+            for first, key in rooms:
+                for id in above(key, max(last, first - 1), 1, end):
+                    heapq.heappush(waiting, (id, key))
+            yield [(key, above(key, first - 1, span, last)) for first, key in rooms if first <= last]
+
+    def _is_too_large(self, rooms: list[tuple[int, bytes]], after: int, last: int) -> bool:
+        """Whether the messages above `after` and up to `last` exceed a batch. Each room comes with its first ID."""
+        trim, left_bytes = self._reader.trim, _BATCH_BYTES
+        for first, key in rooms:
+            floor = max(first, after + 1)
+            left_bytes -= trim(key, floor, last, messages=0, bytes=left_bytes + 1, before_ms=0, below=0).bytes
+            if left_bytes < 0:
+                return True
+        return False
+
+    def _count(self, key: bytes, after: int) -> int:
         """Count the lines of a room's messages in advance, so that an import notices a cut file."""
+        if self._state.purges.by_id:
+            pages = (self._posts(key, ids, after) for batch in self._batches([key], after) for _, ids in batch)
+            return sum(not self._waits_for_purge(post) for page in pages for post in page)
         count, last = 0, max(after, self._state.rooms[key].floor - 1)
-        while ids := self._reader.above(key, last, span, self._state.applied_index):
-            if self._state.purges.by_id:
-                count += sum(not self._waits_for_purge(post) for post in self._posts(key, ids, after))
-            else:
-                count += len(self._state.changes.undeleted_among(key, ids))
+        while ids := self._reader.above(key, last, _BATCH_ENTRIES_MAX, self._state.applied_index):
+            count += len(self._state.changes.undeleted_among(key, ids))
             last = ids[-1]
         return count
 

@@ -138,3 +138,23 @@ def test_export_flushes_its_files_in_batches_and_before_the_export_gets_its_fina
     monkeypatch.setattr(os, "fsync", fsync)
     exported(tmp_path / "data")
     assert flushed == [("x", 2, False), ("y", 2, False), ("z", 3, False)]
+
+
+@pytest.mark.parametrize("rooms", ["a", "abcde"])
+def test_export_holds_few_messages_at_once_where_they_are_far_larger_than_most(tmp_path, monkeypatch, rooms):
+    texts = [str(n).ljust(4000 if 100 <= n < 120 else 0, "x") for n in range(300)]
+    post = {"PostedAt": "2020-01-01", "User": "ada"}
+    posts = ({"RoomName": rooms[n % len(rooms)], "Message": text, **post} for n, text in enumerate(texts))
+    imported(tmp_path / "data", ("jsonl", lines(tmp_path / "team.jsonl", {"Account": "ada"}, *posts)))
+    sizes_bytes, render = [0], exporting.render_messages
+
+    def rendering(*arguments):
+        sizes_bytes[-1] += len(page := render(*arguments))
+        return page
+
+    monkeypatch.setattr(exporting, "_BATCH_BYTES", 10_000)
+    monkeypatch.setattr(exporting, "render_messages", rendering)
+    export(str(tmp_path / "data"), str(path := tmp_path / "out.jsonl"), lambda done, total: sizes_bytes.append(0))
+    assert [line["Message"] for line in map(json.loads, path.read_text().splitlines()) if "Message" in line] == texts
+    assert max(sizes_bytes) < 20_000
+    assert len(sizes_bytes) < 30, "the batches grow again after the large messages"
