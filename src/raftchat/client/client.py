@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from raftchat.client.accounts import AccountCalls
 from raftchat.client.archives import ArchiveCalls
@@ -13,6 +12,7 @@ from raftchat.client.cluster import ClusterCalls
 from raftchat.client.files import FileCalls
 from raftchat.client.inbox import InboxCalls
 from raftchat.client.interactions import InteractionCalls
+from raftchat.client.lazy import streams
 from raftchat.client.messages import MessageCalls
 from raftchat.client.position_file import PositionFile
 from raftchat.client.rooms import RoomCalls
@@ -21,9 +21,6 @@ from raftchat.client.search import SearchCalls
 from raftchat.client.tasks import TaskCalls
 from raftchat.client.team import TeamCalls
 from raftchat.client.timing import Backoff
-
-if TYPE_CHECKING:
-    from raftchat.client.stream import Stream
 
 
 class Client(
@@ -77,7 +74,7 @@ class Client(
         clicks: bool = False,
         commands: bool = False,
         late_previews: bool = False,
-    ) -> Stream:
+    ) -> streams.Stream:
         """Live events of `rooms`, or of all rooms. They start after ID `since` of `epoch`, or on entering.
 
         With `position_file`, a restarted program continues where it stopped; `since` is for its first start.
@@ -124,14 +121,12 @@ class Client(
         position_file: str | os.PathLike[str] | None,
         heartbeat_s: int | None,
         **flags: bool,
-    ) -> Stream:
-        from raftchat.client.stream import Stream  # Imported late, because most programs need no WebSocket.
-
+    ) -> streams.Stream:
         backoff = Backoff(self._random)
         ask_account = self.me if self._headers else None
         file = None if position_file is None else PositionFile(position_file, rooms, ask_account)
         since, epoch = (file and file.load()) or (since, epoch)
-        return Stream(
+        return streams.Stream(
             self._stream_nodes,
             rooms,
             since,

@@ -8,7 +8,7 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
-__all__ = ["answers", "events"]
+__all__ = ["answers", "events", "streams"]
 
 
 class _LazyModule:
@@ -22,6 +22,8 @@ class _LazyModule:
 
 if TYPE_CHECKING:
     from raftchat.client import events
+    from raftchat.client import stream as streams
     from raftchat.client.generated import answers
 else:
     answers, events = _LazyModule("raftchat.client.generated.answers"), _LazyModule("raftchat.client.events")
+    streams = _LazyModule("raftchat.client.stream")  # It imports `websockets`, which most programs do not need.

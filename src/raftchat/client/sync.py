@@ -14,7 +14,7 @@ from collections import deque
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Sequence
 from random import Random
 from ssl import SSLContext
-from typing import TYPE_CHECKING, Any, Concatenate, Self
+from typing import Any, Concatenate, Self
 
 import httpx2
 
@@ -22,17 +22,14 @@ from raftchat.client.client import Client
 from raftchat.client.connection import random_key
 from raftchat.client.errors import Unreachable
 from raftchat.client.generated.sync_calls import SyncPlainCalls
+from raftchat.client.lazy import events, streams
 from raftchat.client.loop_thread import Call, Closed, LoopThread
 from raftchat.client.paging import pages_of
 from raftchat.client.timing import Clock
 
-if TYPE_CHECKING:
-    from raftchat.client.events import Event
-    from raftchat.client.stream import Stream
-
 _AHEAD_EVENTS = 256
 
-type _Ahead = deque[tuple[Event, int | None, int | None]]
+type _Ahead = deque[tuple[events.Event, int | None, int | None]]
 """Events that were read but not delivered yet, each with the stream's position and epoch after it."""
 
 
@@ -43,7 +40,7 @@ class SyncStream:
     for as long as it takes. One thread reads it, and any thread may close it.
     """
 
-    def __init__(self, stream: Stream, loop: LoopThread, client: Client) -> None:
+    def __init__(self, stream: streams.Stream, loop: LoopThread, client: Client) -> None:
         self._stream = stream
         self._loop = loop
         self._client = client
@@ -93,10 +90,10 @@ class SyncStream:
     def __iter__(self) -> Self:
         return self
 
-    def __next__(self) -> Event:
+    def __next__(self) -> events.Event:
         return self.next()
 
-    def next(self, timeout_s: float | None = None) -> Event:
+    def next(self, timeout_s: float | None = None) -> events.Event:
         """The next event. Raises TimeoutError, after which the stream goes on, and StopIteration if it is closed."""
         if self._coming or not self._ahead:
             with contextlib.suppress(Closed):
@@ -124,7 +121,7 @@ class SyncStream:
         self._coming = None
 
 
-async def _read_ahead(stream: Stream, ahead: _Ahead) -> None:
+async def _read_ahead(stream: streams.Stream, ahead: _Ahead) -> None:
     """Wait for an event, and add it and all that arrived with it to `ahead`, to save switches between threads."""
     event = await anext(stream, None)
     while event is not None:
@@ -139,7 +136,7 @@ def _like[F: Callable[..., Any]](method: Callable[..., Any], twin: F) -> F:
     signature = inspect.signature(method)
     functools.update_wrapper(twin, method)
     twin.__qualname__ = f"SyncClient.{method.__name__}"
-    returns = signature.return_annotation.replace("AsyncIterator", "Iterator").replace("Stream", "SyncStream")
+    returns = signature.return_annotation.replace("AsyncIterator", "Iterator").replace("streams.Stream", "SyncStream")
     vars(twin)["__signature__"] = signature.replace(return_annotation=returns)
     return twin
 
@@ -164,7 +161,9 @@ def _each[**P, T](
     return _like(method, each)
 
 
-def _stream[**P](method: Callable[Concatenate[Client, P], Stream]) -> Callable[Concatenate[SyncClient, P], SyncStream]:
+def _stream[**P](
+    method: Callable[Concatenate[Client, P], streams.Stream],
+) -> Callable[Concatenate[SyncClient, P], SyncStream]:
     def stream(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> SyncStream:
         return SyncStream(method(self._client, *args, **kwargs), self._loop, self._client)
 

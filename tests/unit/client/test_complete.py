@@ -96,6 +96,12 @@ def test_the_package_lists_its_names_although_it_imports_them_late() -> None:
     assert typing.get_type_hints(SyncClient.me)["return"] is client.Account
 
 
+@pytest.mark.parametrize("owner", [Client, SyncClient, Stream, SyncStream])
+def test_the_type_hints_of_every_method_can_be_resolved(owner: type) -> None:
+    for _, method in inspect.getmembers(owner, inspect.isfunction):
+        typing.get_type_hints(method)
+
+
 def test_the_synchronous_stream_has_all_that_a_stream_has() -> None:
     with SyncClient("http://a:1") as chat:
         twin, original = chat.stream(), Client("http://a:1").stream()
