@@ -47,11 +47,11 @@ def lines(path, *values, encoding="utf-8", end="\n"):
     return str(path)
 
 
-def imported(directory, *sources, on_progress=lambda done, total: None, **options):
+def imported(directory, *sources, on_progress=lambda done, total: None, on_found=lambda found: None, **options):
     options = {"strict": False, "namesakes": "merge"} | options  # Most tests are about what is then lost or merged.
     plan = Plan(sources, str(directory), 1, ["http://127.0.0.1:12379"], **options)
     with mock.patch.object(importing, "Config", partial(importing.Config, segment_size_bytes=SEGMENT_SIZE_BYTES)):
-        return import_exports(plan, lambda title: nullcontext(on_progress), lambda found: None)
+        return import_exports(plan, lambda title: nullcontext(on_progress), on_found)
 
 
 def exported(directory, **options):

@@ -101,6 +101,17 @@ def test_import_that_is_interrupted_within_a_batch_of_files_stores_them_the_next
     assert [out.bytes_of(file) for file in out.messages[0]["Files"]] == [b"x", b"y", b"z"]
 
 
+@pytest.mark.parametrize(("is_same", "kept"), [(True, ["x"]), (False, [])], ids=["same export", "other export"])
+def test_import_neither_keeps_nor_counts_the_leftover_files_of_a_killed_import(tmp_path, is_same, kept):
+    data, source = tmp_path / "data", team(tmp_path, 1, Files=files_in(tmp_path, "x"))
+    with pytest.raises(KeyboardInterrupt), mock.patch.object(staging.Staging, "finish", side_effect=KeyboardInterrupt):
+        imported(data, source)
+    (data / "files/incoming/unflushed.tmp").write_text("y")
+    imported(data, source if is_same else team(tmp_path, 2), on_found=(on_found := mock.Mock()))
+    assert [path.read_text() for path in (data / "files").rglob("*") if path.is_file()] == kept
+    assert on_found.call_args.args[0].files == len(kept)
+
+
 def test_import_keeps_only_the_last_segment_mapped_for_reading(tmp_path):
     with closing(NewLog(str(tmp_path), Config(segment_size_bytes=SEGMENT_SIZE_BYTES), 1, mock.Mock())) as log:
         for _ in range(100):
