@@ -62,6 +62,7 @@ from raftchat.config import FEATURE_LEVEL_OLDEST
 from raftchat.datadir.histories import History
 from raftchat.peers.address_book import Announcement
 from raftchat.peers.handshake_messages import (
+    ABANDONED,
     CHALLENGE,
     CLUSTER,
     EPOCH_ENDED,
@@ -100,7 +101,7 @@ from raftchat.peers.handshake_messages import (
     too_old,
 )
 from raftchat.peers.key_proof import ACCEPTED, DIALLED, NONCE_SIZE_BYTES, ClusterKey, ClusterKeys
-from raftchat.peers.local_users import OTHER_USER, is_from_stranger
+from raftchat.peers.local_users import OTHER_USER, is_abandoned, is_from_stranger
 
 __all__ = ["CLUSTER", "RAFT", "SNAPSHOT", "Accepted", "Answered", "Continue", "Dialled", "HandshakeFailed", "Refused"]
 __all__ += ["FILES", "JOIN", "ClusterInfo", "Welcome"]
@@ -309,7 +310,7 @@ class Accepted:
         self._keys = keys
         self._tls = keys.tls if keys is not None else None
         self._nonce = nonce.hex().encode()
-        self._is_stranger = False
+        self._is_stranger = self._is_abandoned = False
         self._challenged = False
         self._fed_bytes = 0
         self._key: ClusterKey | None = None
@@ -322,6 +323,7 @@ class Accepted:
     def examine(self, sock: socket.socket) -> None:
         """Call before `feed`, unless the peer must show a certificate."""
         self._is_stranger = self._keys is None and is_from_stranger(sock)
+        self._is_abandoned = self._is_stranger and is_abandoned(sock)
 
     def feed(self, data: bytes) -> Welcome | Refused | Answered | Continue | None:
         """Take received bytes, and return the handshake's next step, or None if more bytes are needed.
@@ -355,6 +357,8 @@ class Accepted:
             return self._refuse(404, "This port is for the members of the cluster; the HTTP API is on --port.", "path")
         if event.method != b"GET":
             return self._refuse(405, "Use GET with an upgrade to raft-chat/1.", "method", [("Allow", "GET")])
+        if self._is_abandoned:
+            return self._refuse(403, "The caller closed it before this node could answer.", ABANDONED)
         if self._is_stranger:
             return self._refuse(403, OTHER_USER, "another user")
         if target != JOIN and (unproved := self._authenticate(event, target)) is not None:

@@ -25,6 +25,8 @@ JOIN = "/raft/join"
 """The request target of a server that has a join token, and no key yet (`join_port.py`)."""
 LOOKS_FOR_ITS_CLUSTER = "looks for its cluster"
 """A harmless `Refused.kind`: one of the two nodes is new and has not found its cluster yet."""
+ABANDONED = "abandoned"
+"""A harmless `Refused.kind`: the caller gave up waiting, as peers do while this node starts."""
 REFUSAL_TEXT_MAX_BYTES = 1000
 UNPROVED_MAX_BYTES = 16 * 1024
 """The most that is read from a client before it proves the key."""

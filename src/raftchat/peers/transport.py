@@ -28,7 +28,7 @@ from raftchat.peers.codec import AnyMessage, ParseBatch
 from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, connect, tune
 from raftchat.peers.dialler import Dialler
 from raftchat.peers.file_transfer import FileServer
-from raftchat.peers.handshake_messages import LOOKS_FOR_ITS_CLUSTER, Call
+from raftchat.peers.handshake_messages import ABANDONED, LOOKS_FOR_ITS_CLUSTER, Call
 from raftchat.peers.join_port import JoinPort
 from raftchat.peers.local_users import require_own_listener
 from raftchat.peers.peer_port import LoopbackWarning
@@ -311,7 +311,7 @@ class Peers(SendQueues):
                 extra["peer"] = connection.peer
                 log.error("Closing the connection of a peer that sent a bad frame: %s", reason, extra=extra)
             else:
-                level = logging.INFO if kind == LOOKS_FOR_ITS_CLUSTER else logging.WARNING
+                level = logging.INFO if kind in (LOOKS_FOR_ITS_CLUSTER, ABANDONED) else logging.WARNING
                 log.log(level, "Refused a connection to the peer port: %s", reason, extra=extra)
 
     # Outgoing

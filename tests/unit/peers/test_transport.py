@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import gc
 import logging
+import os
 import re
 import socket
 from dataclasses import replace
@@ -14,6 +15,7 @@ from typing import Any
 import pytest
 
 from raftchat.config import Config
+from raftchat.peers import local_users
 from raftchat.peers.codec import Forward, WireMessage, encode
 from raftchat.peers.handshake import Dialled
 from raftchat.raft.messages import AppendReply, TimeoutNow
@@ -94,6 +96,29 @@ def test_a_bad_frame_closes_the_connection_with_one_line(caplog: pytest.LogCaptu
     with caplog.at_level(logging.ERROR):
         run(scenario())
     assert len([r for r in caplog.records if "bad frame" in r.getMessage()]) == 1
+
+
+@pytest.mark.parametrize("gives_up", [True, False], ids=["peer that gave up", "other user who waits"])
+def test_a_request_from_before_the_start_is_refused_and_warned_of_only_if_its_caller_still_waits(
+    caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch, gives_up: bool
+) -> None:
+    async def scenario() -> None:
+        mine = listen()
+        node = Node(1, urls({1: mine, 2: listen()}))
+        with socket.create_connection(mine.getsockname()) as early:
+            early.sendall(Dialled("c1", 2, 1, "localhost").request)
+            if gives_up:
+                early.close()
+            else:
+                monkeypatch.setattr(local_users, "owner_of_peer", lambda sock: os.geteuid() + 1)
+            await node.peers.start([mine])
+            await until("refused", lambda: "Refused" in caplog.text)
+        await node.peers.close()
+
+    with caplog.at_level(logging.INFO):
+        run(scenario())
+    (refusal,) = (record for record in caplog.records if "Refused" in record.message)
+    assert (refusal.levelname, "key" in refusal.message) == (("INFO", False) if gives_up else ("WARNING", True))
 
 
 def test_who_connects_again_owes_nothing_any_more() -> None:
