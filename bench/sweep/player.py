@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import inspect
 import json
 import socket
 import sys
@@ -213,7 +212,7 @@ class MeasuredClient(httpx2.AsyncHTTPTransport):
             with self._day.measured(f"{self._who}: {name}{(*arguments, *keywords.values())}") as step:
                 self._step, before_s = step, time.process_time()
                 result = getattr(self.plain, name)(*arguments, **keywords)
-                result = list(result) if inspect.isgenerator(result) else result
+                result = list(result) if isinstance(result, Iterator) and name != "stream" else result
                 step.name, step.own_cpu_s = f"client's {name}", time.process_time() - before_s
             return result
 

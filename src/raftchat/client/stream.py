@@ -66,6 +66,9 @@ _POLICY_VIOLATION = 1008
 
 _Frames = asyncio.Queue[dict[str, Any] | Exception]
 
+_readers: set[asyncio.Task[None]] = set()
+"""asyncio holds tasks only weakly. The reader of a dropped stream must last until its loop ends and cancels it."""
+
 
 class Stream:
     """An async context manager, and an async iterator of `Event` that ends only when it is closed.
@@ -189,6 +192,8 @@ class Stream:
         frames = self._frames
         if frames.empty() and (self._reader is None or self._reader.done()):
             self._reader = asyncio.create_task(self._read(frames))
+            _readers.add(self._reader)
+            self._reader.add_done_callback(_readers.discard)
         self._is_awaited = True
         try:
             frame = await frames.get()

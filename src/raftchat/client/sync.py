@@ -24,7 +24,7 @@ from raftchat.client.errors import Unreachable
 from raftchat.client.generated.sync_calls import SyncPlainCalls
 from raftchat.client.lazy import events, streams
 from raftchat.client.loop_thread import Call, Closed, LoopThread
-from raftchat.client.paging import pages_of
+from raftchat.client.paging import Items, pages_of
 from raftchat.client.timing import Clock
 
 _AHEAD_EVENTS = 256
@@ -155,8 +155,8 @@ def _each[**P, T](
 ) -> Callable[Concatenate[SyncClient, P], Iterator[T]]:
     def each(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
         pages = pages_of(method)(self._client, *args, **kwargs)
-        while (page := self._loop.run(lambda: anext(pages, None))) is not None:
-            yield from page
+        next_page = functools.partial(self._loop.run, lambda: anext(pages, None))
+        return Items(item for page in iter(next_page, None) for item in page)
 
     return _like(method, each)
 

@@ -11,11 +11,13 @@ import signal
 import subprocess
 import sys
 import threading
+import weakref
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
+from unittest import mock
 
 import httpx2
 import pytest
@@ -221,6 +223,49 @@ def test_an_iterator_calls_the_loop_thread_once_for_each_page_and_reads_no_page_
         assert next(users).id == 1
         users.close()
         assert (len(calls), len(rest.requests)) == (2, 2)
+
+
+def users_page(link: str = "") -> httpx2.Response:
+    return httpx2.Response(200, json=[{"ID": 1, "User": "ada", "Role": "member"}], headers={"Link": link})
+
+
+def test_an_iterator_that_ctrl_c_interrupted_raises_instead_of_ending_early() -> None:
+    rest = Rest(users_page('</users?after=1>; rel="next"'), users_page())
+    with SyncClient("http://a:1", transport=httpx2.MockTransport(rest)) as chat:
+        next(users := chat.users())
+        with mock.patch.object(LoopThread, "begin", side_effect=KeyboardInterrupt), pytest.raises(KeyboardInterrupt):
+            next(users)
+        for _ in range(2):
+            with pytest.raises(RuntimeError, match="cannot go on"):
+                list(users)
+
+
+def test_an_asynchronous_iterator_that_failed_raises_instead_of_ending_early() -> None:
+    rest = Rest(users_page('</users?after=1>; rel="next"'), problem(403, "forbidden", retryable=False))
+
+    async def work() -> None:
+        async with Client("http://a:1", transport=httpx2.MockTransport(rest)) as chat:
+            await anext(users := chat.users())
+            with pytest.raises(Refused):
+                await anext(users)
+            with pytest.raises(RuntimeError, match="cannot go on"):
+                await anext(users)
+
+    asyncio.run(work())
+
+
+def test_closing_the_client_quietly_ends_a_dropped_stream_that_has_a_backlog(chat: SyncClient, caplog) -> None:
+    first, *_ = [chat.post("r", str(number)).id for number in range(40)]
+    inner = (stream := chat.stream(["r"], since=first - 1, presence=True))._stream
+    next(stream)
+    wait_for("the backlog", inner._frames.full, 10)
+    reader = weakref.ref(inner._reader)
+    del stream, inner
+    gc.collect()
+    assert reader() is not None, "collecting a pending task prints tracebacks"
+    chat.close()
+    gc.collect()
+    assert (reader(), [record.message for record in caplog.records if record.name == "asyncio"]) == (None, [])
 
 
 def arrive(stream: SyncStream, *frames: dict | Exception) -> None:
