@@ -465,13 +465,16 @@ class _Problem(NamedTuple):
 
 
 def _problem(response: blocking_http.Response) -> _Problem:
-    """Parse a problem document. The detail of any other answer is the HTTP reason phrase."""
+    """Parse a problem document. Any other answer gets the detail that the client gives it."""
     try:
         sent = json.loads(response.body)
         code, values = str(sent.get("code", "")), {**sent.get("values", {})}
         return _Problem(str(sent["detail"]), code, values, bool(sent.get("retryable")))
     except ValueError, KeyError, TypeError, AttributeError:
-        return _Problem(response.reason)
+        from raftchat.client.errors import parse_problem  # Imported late, because it would delay every command.
+
+        content_type = response.headers.get("content-type", "")
+        return _Problem(parse_problem(response.status, response.reason, content_type, response.body).detail)
 
 
 def with_remedy(detail: str, code: str, values: Mapping[str, Any], retryable: bool = False) -> str:

@@ -65,6 +65,8 @@ def connected(urls: list[str], timeout_ms: int) -> Iterator[SyncClient]:
         except Refused as error:
             problem = error.problem
             message = api.with_remedy(problem.detail, problem.code, problem.values)
+            if not problem.code:  # No node's API has answered, so the URL may be wrong.
+                message = f"{' or '.join(urls)} answers {problem.status}: {message}"
             raise api.RequestFailed(message, problem.code, problem.detail) from None
         except Unreachable as error:
             raise api.RequestFailed(f"{error}; check --url, or try again later") from None

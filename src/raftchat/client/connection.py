@@ -15,7 +15,7 @@ from typing import IO, Any, Self
 
 import httpx2
 
-from raftchat.client.errors import Problem, Refused, Unknown, Unreachable
+from raftchat.client.errors import Problem, Refused, Unknown, Unreachable, parse_problem
 from raftchat.client.failover import watching
 from raftchat.client.json_values import as_json, only_given
 from raftchat.client.nodes import Nodes
@@ -325,10 +325,5 @@ def warn_of_dropped_fields(headers: Mapping[str, str]) -> None:
 
 def problem_of(response: httpx2.Response) -> Problem:
     """Parse an error answer. One from a proxy has no code, and does not tell whether the request took effect."""
-    try:
-        value = response.json()
-        return Problem(
-            response.status_code, value["code"], value["detail"], value["retryable"], value.get("values", {})
-        )
-    except ValueError, LookupError, TypeError:
-        return Problem(response.status_code, detail=response.reason_phrase)
+    content_type = response.headers.get("content-type", "")
+    return parse_problem(response.status_code, response.reason_phrase, content_type, response.content)

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+
+_FOREIGN_DETAIL_MAX_CHARACTERS = 200
 
 
 class ClientError(Exception):
@@ -24,6 +27,18 @@ class Problem:
 
     def __str__(self) -> str:
         return f"{self.status} {self.code or 'without a code'}: {self.detail or 'no details'}"
+
+
+def parse_problem(status: int, reason: str, content_type: str, body: bytes | bytearray) -> Problem:
+    """Parse an error answer. One from a proxy or a peer port has no code. Its detail is the first line of a plain
+    text, or else the reason phrase, which HTTP allows to be empty."""
+    try:
+        value = json.loads(body)
+        return Problem(status, value["code"], value["detail"], value["retryable"], value.get("values", {}))
+    except ValueError, LookupError, TypeError:
+        text = body.decode(errors="replace").strip() if content_type.startswith("text/plain") else ""
+        line = text.partition("\n")[0].rstrip()[:_FOREIGN_DETAIL_MAX_CHARACTERS]
+        return Problem(status, detail=line or reason or "no reason given")
 
 
 class Refused(ClientError):

@@ -17,7 +17,7 @@ from urllib.parse import urlencode, urlsplit
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
 
-from raftchat.client.errors import Problem, Refused, Unreachable
+from raftchat.client.errors import Problem, Refused, Unreachable, parse_problem
 from raftchat.client.events import (
     Access,
     AccountChanged,
@@ -474,10 +474,5 @@ def _singly(frame: dict[str, Any]) -> list[dict[str, Any]]:
 
 def _problem(error: InvalidStatus) -> Problem:
     response = error.response
-    try:
-        value = json.loads(response.body or b"")
-        return Problem(
-            response.status_code, value["code"], value["detail"], value["retryable"], value.get("values", {})
-        )
-    except ValueError, LookupError, TypeError:
-        return Problem(response.status_code, detail=response.reason_phrase)
+    content_type = "".join(response.headers.get_all("content-type"))
+    return parse_problem(response.status_code, response.reason_phrase, content_type, response.body or b"")

@@ -353,8 +353,11 @@ class Accepted:
             raise HandshakeFailed("the connection was closed before a request")
         headers, target = fields(event), event.target.decode("ascii", "replace")
         self._wants_body = event.method != b"HEAD"
-        if target not in (RAFT, SNAPSHOT, CLUSTER, FILES, JOIN):
-            return self._refuse(404, "This port is for the members of the cluster; the HTTP API is on --port.", "path")
+        # The HTTP API has a /raft too, for which `raft-chat status` asks.
+        is_for_api = target == RAFT and not any(name.startswith(b"raft-chat-") for name in headers)
+        if is_for_api or target not in (RAFT, SNAPSHOT, CLUSTER, FILES, JOIN):
+            text = "This is the peer port, for the members of the cluster; the HTTP API is on --port."
+            return self._refuse(404, text, "path")
         if event.method != b"GET":
             return self._refuse(405, "Use GET with an upgrade to raft-chat/1.", "method", [("Allow", "GET")])
         if self._is_abandoned:

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import json
 import socket
+import socketserver
 import threading
+from collections.abc import Callable
 from typing import Any
 
 import pytest
 
+from raftchat.peers.handshake import Accepted
 from tests.support.command_line import invoke
 from tests.support.stand_ins.recording_node import HEALTH, STATUS, Recording, node
 
@@ -125,6 +128,47 @@ def test_answer_of_another_kind_of_server_is_one_line_of_error(answer: bytes, wo
         result = invoke("member", "list", "--url", f"http://127.0.0.1:{server.getsockname()[1]}")
     assert (result.exit_code, result.stderr.count("\n")) == (1, 1)
     assert words in result.stderr
+
+
+def error_of(command: str, reply: Callable[[bytes], bytes]) -> str:
+    """Run a command against a server that answers each request with `reply(request)`. Its address is shown as URL."""
+
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self) -> None:
+            self.request.sendall(reply(self.request.recv(65536)))
+            while self.request.recv(65536):  # Closing before the body is read would reset the connection.
+                pass
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        url = f"http://127.0.0.1:{server.server_address[1]}"
+        result = invoke(*command.split(), "--url", url)
+        server.shutdown()
+    assert result.exit_code == 1
+    return result.stderr.replace(url, "URL")
+
+
+@pytest.mark.parametrize("command", ["status", "room list", "post general x --user a", "tail general", "tail"])
+def test_a_command_says_that_its_url_is_the_peer_port(command: str) -> None:
+    error = error_of(command, lambda request: Accepted("c1", 1, lambda: {1}).feed(request).reply)
+    assert error.startswith("Error: URL answers 4")
+    assert error.endswith(": This is the peer port, for the members of the cluster; the HTTP API is on --port.\n")
+
+
+@pytest.mark.parametrize("command", ["status", "post general x --user a", "tail"])
+@pytest.mark.parametrize(
+    ("rest", "shown"),
+    [
+        (b"\r\nContent-Length: 0\r\n\r\n", "no reason given"),
+        (b"Not Found\r\nContent-Type: text/html\r\nContent-Length: 3\r\n\r\n<p>", "Not Found"),
+        (b"\r\nContent-Type: text/plain\r\nContent-Length: 7\r\n\r\nNo.\nAnd", "No."),
+        (b"\r\nContent-Type: text/plain\r\nContent-Length: 999\r\n\r\n" + b"x" * 999, "x" * 200),
+    ],
+    ids=["nothing", "page", "two lines", "long line"],
+)
+def test_refusal_by_another_server_has_its_status_and_a_short_reason(command: str, rest: bytes, shown: str) -> None:
+    rest = rest.replace(b"\r\n", b"\r\nConnection: close\r\n", 1)
+    assert error_of(command, lambda _: b"HTTP/1.1 404 " + rest) == f"Error: URL answers 404: {shown}\n"
 
 
 def test_members_are_listed_as_a_table_and_as_json(node: type[Recording]) -> None:

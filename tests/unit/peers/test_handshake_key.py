@@ -329,3 +329,9 @@ def test_node_that_encrypts_refuses_a_peer_that_does_not() -> None:
     assert "offers to encrypt" in feed(other, challenged(one, other)).reason
     with pytest.raises(HandshakeFailed, match="offers to encrypt"):
         met(dialled(), accepted(beside_certificates()))
+
+
+def test_a_client_of_the_http_api_is_told_of_its_port_and_not_of_the_key() -> None:
+    refused = accepted().feed(b"GET /raft HTTP/1.1\r\nHost: h\r\n\r\n")
+    assert isinstance(refused, Refused)
+    assert "the HTTP API is on --port" in refused.reason
