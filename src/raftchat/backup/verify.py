@@ -132,6 +132,7 @@ class _Verifier:
         """The node replaced its snapshots while the log was read, so they may be ahead of it."""
 
     def run(self) -> Report:
+        identity.require_finished(self._directory)
         if not {identity.FILE_NAME, hard_state.FILE_NAME, "log", "snapshots"}.intersection(os.listdir(self._directory)):
             advice = advice_for_folder(self._directory)
             raise StorageError(

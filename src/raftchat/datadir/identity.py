@@ -212,14 +212,19 @@ def load(directory: str) -> Identity | None:
         with open(path, "rb") as file, reading(path):
             data = file.read()
     except FileNotFoundError:
-        if os.path.lexists(os.path.join(directory, RESTORING)):
-            raise StorageError(
-                f"a restore into {directory} was broken off; give the same restore command again"
-            ) from None
-        if os.path.lexists(os.path.join(directory, IMPORTING)):
-            raise StorageError(f"an import into {directory} was broken off, or was incomplete; run it again") from None
+        require_finished(directory)
         return None
     return decode(data, path)
+
+
+def require_finished(directory: str) -> None:
+    """Raise StorageError if the directory lacks its identity because a restore or an import has not finished."""
+    if os.path.exists(os.path.join(directory, FILE_NAME)):
+        return
+    if os.path.lexists(os.path.join(directory, RESTORING)):
+        raise StorageError(f"a restore into {directory} was broken off; give the same restore command again") from None
+    if os.path.lexists(os.path.join(directory, IMPORTING)):
+        raise StorageError(f"an import into {directory} was broken off, or was incomplete; run it again") from None
 
 
 def check(identity: Identity, directory: str, member_id: int) -> None:

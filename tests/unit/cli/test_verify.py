@@ -9,6 +9,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from raftchat.cli import main
+from raftchat.datadir import identity
 from tests.support.storage.data_dir import DataDir, as_copy
 
 
@@ -45,3 +46,14 @@ def test_a_copy_that_ends_early_is_not_said_to_be_well(stopped: DataDir, tmp_pat
     assert result.stdout.endswith("up to entry 30 of term 3: no fault, but something is missing: see the warnings\n")
     document = json.loads(verify("--json", str(copy)).stdout)
     assert (document["OK"], document["LastIndex"], len(document["Warnings"])) == (True, 30, 1)
+
+
+@pytest.mark.parametrize("marker", [identity.IMPORTING, identity.RESTORING])
+@pytest.mark.parametrize("has_log", [False, True])
+def test_an_interrupted_import_or_restore_is_named(tmp_path: Path, marker: str, has_log: bool) -> None:
+    (tmp_path / marker).touch()
+    if has_log:
+        (tmp_path / "log").mkdir()
+    result = verify(str(tmp_path))
+    assert result.exit_code != 0
+    assert f"into {tmp_path} was broken off" in result.output
