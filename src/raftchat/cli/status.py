@@ -205,9 +205,13 @@ def _feature_level_note(info: dict[str, Any]) -> str:
         return ""
     old = [str(node) for node, each in known.items() if each is not None and each <= level]
     away = [str(node) for node, each in known.items() if each is None]
-    reasons = [f"node {', '.join(old)} runs an older version"] if old else []
-    reasons += [f"node {', '.join(away)} is away"] if away else []
+    reasons = [f"{_nodes(old, 'runs', 'run')} an older version"] if old else []
+    reasons += [f"{_nodes(away, 'is', 'are')} away"] if away else []
     return f"feature level {level}: {' and '.join(reasons) or 'it rises once all nodes are ready'}"
+
+
+def _nodes(ids: list[str], singular_verb: str, plural_verb: str) -> str:
+    return f"node {ids[0]} {singular_verb}" if len(ids) == 1 else f"nodes {', '.join(ids)} {plural_verb}"
 
 
 def _line(member: dict[str, Any], leader_contact_ms: int | None, asked: int) -> str:

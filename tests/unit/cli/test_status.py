@@ -39,6 +39,8 @@ def test_it_says_which_feature_level_holds_and_who_keeps_it_low() -> None:
     assert "feature level 2" in table(told | {"FeatureLevel": 2})
     members[1]["FeatureLevel"] = 1
     assert "feature level 1: node 2 runs an older version" in table(told | {"FeatureLevel": 1})
+    members += [{"ID": node, "Role": "voter", "FeatureLevel": level} for node, level in enumerate((1, None, None), 3)]
+    assert "nodes 2, 3 run an older version and nodes 4, 5 are away" in table(told | {"FeatureLevel": 1})
 
 
 def with_files(commit_index: int, **third: Any) -> dict[str, Any]:
