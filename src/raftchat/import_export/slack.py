@@ -399,6 +399,8 @@ class SlackReader:
 
     def open(self, path: str) -> IO[bytes]:
         if not path.startswith(FILES_URL):
+            if path.startswith(("http://", "https://")):
+                raise FileNotFoundError(errno.ENOENT, f"only links to {FILES_URL} can be fetched")
             export, name = self._packed.get(path) or (self._exports[0], path)
             return export.archive.open(name)
         if not self._download:

@@ -170,6 +170,15 @@ def test_download_that_ends_early_stops_the_import(tmp_path):
         imported(tmp_path / "data", with_links(tmp_path, "cut"), download=True)
 
 
+@pytest.mark.parametrize("download", [False, True])
+def test_a_link_to_another_host_is_not_fetched_and_the_report_says_so(tmp_path, file_server, download):
+    link = reader.FILES_URL.replace("127.0.0.1", "localhost") + "a"
+    source = slack(tmp_path, said(1, "", files=[{"id": "a", "name": "a.txt", "url_private": link}]))
+    report = Outcome(tmp_path, source, download=download).report
+    assert f"only links to {reader.FILES_URL} can be fetched\ta.txt" in report
+    assert file_server == []
+
+
 def test_download_uses_the_proxy_of_the_environment_or_names_it(tmp_path, monkeypatch, file_server):
     for name in ("no_proxy", "NO_PROXY"):
         monkeypatch.delenv(name, raising=False)
