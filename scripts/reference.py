@@ -202,7 +202,7 @@ def _body_and_responses(operation: Json, common: list[str]) -> Iterator[str]:
         if "$ref" in answer:
             problems.append(status)
             continue
-        shapes = dict.fromkeys(type_text(content["schema"]) for content in answer.get("content", {}).values())
+        shapes = dict.fromkeys(_answer_text(content["schema"]) for content in answer.get("content", {}).values())
         parts = [*([] if shapes and answer["description"] in ("OK", "Done") else [answer["description"]]), *shapes]
         headers = {
             name: header["description"] for name, header in answer.get("headers", {}).items() if "$ref" not in header
@@ -215,6 +215,15 @@ def _body_and_responses(operation: Json, common: list[str]) -> Iterator[str]:
         )
     if problems:
         yield f"- [Errors](errors.md): {', '.join(problems)}"
+
+
+def _answer_text(shape: Json) -> str:
+    """An object without a name has no table in bodies.md, so its fields are named here."""
+    if options := shape.get("oneOf") or shape.get("anyOf"):
+        return " or ".join(map(_answer_text, options))
+    if "properties" not in shape:
+        return type_text(shape)
+    return "object with " + ", ".join(f"{name} ({kind})" for name, kind, _ in _fields(shape))
 
 
 def _name(reference: Json) -> str:

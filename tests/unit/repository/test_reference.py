@@ -52,6 +52,10 @@ def test_every_code_and_what_it_means_is_on_the_page(generated: dict[str, str]) 
     assert all(kind.meaning for kind in KINDS.values())
 
 
+def test_an_answer_whose_type_has_no_name_shows_its_fields(generated: dict[str, str]) -> None:
+    assert "of the members: object with `File` ([File](bodies.md#file))." in generated["routes.md"]
+
+
 def test_every_parameter_means_something(generated: dict[str, str]) -> None:
     """A cell that is empty tells a reader nothing."""
     parameters = generated["routes.md"] + generated["websocket.md"]
