@@ -10,6 +10,7 @@ import io
 import logging
 import sys
 from importlib import import_module
+from itertools import pairwise
 from typing import Any
 
 import click
@@ -120,8 +121,19 @@ class _Commands(click.Group):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         if not args or (args[0].startswith("-") and args[0] not in ("--help", "-h", "--version")):
+            self._refuse_late_command(ctx, args)
             args = ["serve", *args]
         return super().parse_args(ctx, args)
+
+    def _refuse_late_command(self, ctx: click.Context, args: list[str]) -> None:
+        """Raise UsageError if a command follows options. The value in `--data-dir backup` is no command."""
+        serve = self.get_command(ctx, "serve")
+        assert serve is not None
+        options = [option for option in serve.params if isinstance(option, click.Option)]
+        with_value = {flag for option in options if not option.is_flag for flag in option.opts}
+        for before, word in pairwise(args):
+            if word in COMMANDS and before not in with_value:
+                ctx.fail(f"options go after the command: raft-chat {word} [OPTIONS]")
 
     def invoke(self, ctx: click.Context) -> object:
         for stream in (sys.stdout, sys.stderr):
@@ -157,7 +169,10 @@ class _Commands(click.Group):
 
 
 @click.group(
-    cls=_Commands, epilog=EPILOG, context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 120}
+    cls=_Commands,
+    commands=[click.Command(name) for name in COMMANDS],  # Only names, from which click suggests one after a typo.
+    epilog=EPILOG,
+    context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 120},
 )
 @click.version_option(__version__, prog_name="raft-chat")
 @click.pass_context

@@ -34,6 +34,7 @@ Examples:
     --address https://chat.example.org \\
     --data-dir ./new --cluster http://127.0.0.1:12379
   raft-chat import mattermost export.jsonl --passwords first.csv
+
 \b
 Add Slack's history to a team that runs raft-chat:
   raft-chat export team.jsonl --data-dir ./old
@@ -77,7 +78,7 @@ ambiguous, 4 not done, because it would be incomplete.
     type=GivenPath(dir_okay=False),
     help="CSV of names and first passwords. Random ones are added for people who have none.",
 )
-@click.option("--download-files", is_flag=True, help="Fetch the files that a Slack export only links to.")
+@click.option("--download-files", is_flag=True, help="Fetch the files that a Slack export links to at files.slack.com.")
 @click.option("--closed", is_flag=True, help="Close the team even if somebody had opened the exported one.")
 @click.option(
     "--strict/--allow-incomplete",

@@ -32,11 +32,13 @@ EPILOG = """
 \b
 The installed service, after `systemctl stop raft-chat` on each server:
   raft-chat restore ./monday --installed
+
 \b
 A single node without systemd:
   raft-chat restore ./monday --data-dir ./new --cluster http://127.0.0.1:12379
   raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380 \\
     --data-dir ./new
+
 \b
 Three nodes: restore each from the same copy, the second and third with the
 epoch that the first restore prints.

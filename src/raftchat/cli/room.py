@@ -283,7 +283,7 @@ def add_person(url: str, name: str, user: str) -> None:
 @click.argument("name")
 @click.argument("user")
 def remove_person(url: str, name: str, user: str) -> None:
-    """Take the public room NAME away from the external person USER."""
+    """Remove the external person USER from the public room NAME."""
     with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
         api.send(url, _member_path(name, user, "people"), "DELETE")
     output.echo(f"{user} is not in {name}.")

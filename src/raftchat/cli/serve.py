@@ -86,12 +86,14 @@ EPILOG = """
 \b
 One node:
   raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380
+
 \b
 Three nodes, each in a terminal of its own:
   raft-chat --id 1 --port 12380 --cluster \\
     http://127.0.0.1:12379,http://127.0.0.1:22379,http://127.0.0.1:32379
   raft-chat --id 2 --port 22380 --cluster (the same)
   raft-chat --id 3 --port 32380 --cluster (the same)
+
 \b
 Then:
   curl -L http://127.0.0.1:12380/rooms/general \\

@@ -148,6 +148,7 @@ Nodes on several machines authenticate each other with a shared key:
   raft-chat key new cluster.key            once; then copy it to every node
   raft-chat --id 1 --cluster-key-file cluster.key --cluster \\
     http://10.0.0.1:12379,http://10.0.0.2:12379,http://10.0.0.3:12379
+
 \b
 Or they use TLS, with certificates from the cluster's own authority:
   raft-chat --id 1 --peer-cert node-1.pem --peer-key node-1.key \\
