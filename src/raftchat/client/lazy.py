@@ -1,4 +1,4 @@
-"""Stand-ins for the modules `answers` and `events`, which import the real module when a class is first needed.
+"""Stand-ins for the modules `answers`, `events` and `stream`, which import the real one when it is first needed.
 
 Creating their dataclasses would take a fifth of the start-up time of `raft-chat post`, which needs none of them.
 """

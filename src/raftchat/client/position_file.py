@@ -9,14 +9,15 @@ import json
 import os
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from raftchat.client.lazy import answers
+if TYPE_CHECKING:
+    from raftchat.client.generated.answers import Account
 
 
 class PositionFile:
     def __init__(
-        self, path: str | os.PathLike[str], rooms: Sequence[str], me: Callable[[], Awaitable[answers.Account]] | None
+        self, path: str | os.PathLike[str], rooms: Sequence[str], me: Callable[[], Awaitable[Account]] | None
     ) -> None:
         """`me` asks for the program's account; None for a guest."""
         self._path = Path(path).absolute()
