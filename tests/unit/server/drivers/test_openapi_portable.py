@@ -100,6 +100,12 @@ def test_only_clashing_schemas_of_0_4_0_are_renamed_and_none_is_lost() -> None:
     assert set(re.findall(r"#/components/schemas/(\w+)", json.dumps(PORTABLE))) <= schemas.keys()
 
 
+def test_the_plain_document_has_only_media_types_that_openapi_python_client_can_send() -> None:
+    types = {name for each in operations(PLAIN) for name in each.get("requestBody", {}).get("content", ())}
+    forms = {"application/x-www-form-urlencoded", "multipart/form-data"}
+    assert types <= {"application/json", "application/octet-stream", *forms}
+
+
 def test_each_body_has_one_media_type() -> None:
     assert {len(each["requestBody"]["content"]) for each in operations(PORTABLE) if "requestBody" in each} == {1}
 

@@ -76,8 +76,6 @@ _REASONS = {
     "account_disabled": "The account that created this hook is disabled or external, or cannot see its room.",
 }
 """The log's texts for those error codes whose general meaning would tell a hook's owner too little."""
-_BODY = api.json_body("SlackMessage")
-_BODY["content"][MAIL_TYPE] = {"schema": {"type": "string", "format": "binary"}}
 _ANSWERS = {
     **api.answer(
         {"const": "ok"},
@@ -108,7 +106,7 @@ def _route(path: str, operation_id: str, summary: str, description: str, *parame
             api.query("channel", {"type": "string"}, "As in Slack's payload."),
             key_parameter(config),
         ],
-        body=_BODY,
+        body=api.json_body("SlackMessage"),
         access=api.Access.SECRET_URL,
         is_lenient=True,
     )
