@@ -23,8 +23,8 @@ gets 64 publishes in flight on one connection. "The floor" is what the disk and
 loopback allow. Rounds alternate, the servers and the disk are idle before
 each, and medians are reported. build/posts.svg gets the plot for docs/.
 
-The others are Debian's builds, so use an optimized Python too. If there is no
-virtual environment yet, run `make PYTHON=/usr/bin/python3 bench-peers`.
+The others are Debian's optimized builds, so use a Python that was configured
+with --enable-optimizations, as those of uv and conda-forge are.
 """
 
 from __future__ import annotations

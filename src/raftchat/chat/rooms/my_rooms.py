@@ -360,7 +360,10 @@ class MyRooms(TablePart, RecordRows):
         exported.line["Members"] = [members[name] for name in sorted(members)]
 
     def _maybe_in(self, state: ChatState, key: bytes) -> set[int]:
-        """Return the accounts an export may list in a public room: bots, default members, and all with records."""
+        """Return the IDs of the accounts that an export has to check for this public room.
+
+        They are the bots, those who are in the room by default, and those who have a setting or a read mark for it.
+        """
         appeared, first = self.appeared.get(key, 0), self.first_record
         by_default = [account for account in state.accounts.by_id if account not in first or appeared < first[account]]
         return state.accounts.by_id.keys() & {*by_default, *self.accounts_in(key), *state.bots.by_id}

@@ -62,9 +62,9 @@ class PictureFeed(DirectoryFeed):
         self._avatars: dict[str, str] = {}
         """The avatars' hashes, by account name."""
         self._stale: set[int] | None = None
-        """The account IDs, or `LOGO`, whose pictures `_refresh` must read from the state again. None means all."""
+        """Owners of pictures that must be read from the state again: account IDs, or `LOGO` for the team. None: all."""
         self._changed: set[int] = set()
-        """The account IDs, or `LOGO`, whose pictures may have changed since the last `tick`."""
+        """Owners of pictures that may have changed since the last `tick`: account IDs, or `LOGO` for the team."""
         self._sent: dict[str, str | None] = {}
         """Maps each name whose avatar may have changed since the last frame to the hash that the sockets last got."""
         self._is_sent = True
