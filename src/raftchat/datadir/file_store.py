@@ -30,8 +30,6 @@ _LOCK_WITHIN_S = 5.0
 """A new temporary file is not locked for a moment."""
 _BUSY_S = 0.25
 """The log counts as busy for this long after a commit."""
-UNFLUSHED_MAX = 64
-"""The most files that are written before all are flushed. They share one commit of the file system's journal."""
 _PAUSE_FACTOR = 4
 _PAUSE_MIN_S, _PAUSE_MAX_S = 0.02, 0.2
 
@@ -131,12 +129,19 @@ class FileStore:
         except FileNotFoundError:
             return None
 
-    def add(self, source: IO[bytes]) -> tuple[str, int]:
-        """Store a stream durably, in a directory that no node runs on. Returns digest and size."""
-        with contextlib.closing(FileBatch(self)) as batch:
-            stored = batch.add(source)
-            batch.flush()
-        return stored
+    def add(self, source: IO[bytes], *, syncs_name: bool = True) -> tuple[str, int]:
+        """Store a stream durably, in a directory that no node runs on. Returns digest and size.
+
+        Without `syncs_name`, the caller calls `sync`, which one call does for many files.
+        """
+        with contextlib.closing(NewFile(self)) as new:
+            while piece := source.read(STEP_BYTES):
+                new.write(piece)
+            digest = new.finish()
+            self.place(new.path, digest)
+        if syncs_name:
+            self.sync()
+        return digest, new.size_bytes
 
     def remove(self, digest: str) -> None:
         with contextlib.suppress(FileNotFoundError):
@@ -201,10 +206,6 @@ class NewFile:
     def finish(self) -> str:
         """Flush the file, and return its digest."""
         os.fsync(self._fd)
-        return self.digest
-
-    @property
-    def digest(self) -> str:
         return self._hash.hexdigest()
 
     def close(self) -> None:
@@ -212,35 +213,3 @@ class NewFile:
         with contextlib.suppress(OSError):
             os.unlink(self.path)
         os.close(self._fd)
-
-
-class FileBatch:
-    """Stores several streams as files, in a directory that no node runs on. They are stored only after `flush`."""
-
-    def __init__(self, store: FileStore) -> None:
-        self._store = store
-        self._temporaries = contextlib.ExitStack()
-        self._written: list[NewFile] = []
-
-    def add(self, source: IO[bytes]) -> tuple[str, int]:
-        """Write a stream to a temporary file, and return its digest and size."""
-        if len(self._written) >= UNFLUSHED_MAX:
-            self.flush()
-        new = self._temporaries.enter_context(contextlib.closing(NewFile(self._store)))
-        while piece := source.read(STEP_BYTES):
-            new.write(piece)
-        self._written.append(new)
-        return new.digest, new.size_bytes
-
-    def flush(self) -> None:
-        # Flush all files before renaming any: a rename in between would cost another file system journal commit.
-        for path, digest in [(new.path, new.finish()) for new in self._written]:
-            self._store.place(path, digest)
-        if self._written:
-            self._store.sync()
-        self.close()
-
-    def close(self) -> None:
-        """Remove the files that were not flushed."""
-        self._written.clear()
-        self._temporaries.close()

@@ -8,11 +8,11 @@ import os
 import shutil
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, closing, suppress
+from contextlib import closing
 from functools import cache, lru_cache, partial
 from operator import itemgetter
 from pathlib import Path
-from typing import IO, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import orjson
 
@@ -34,7 +34,6 @@ from raftchat.chat.state import ChatState
 from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.datadir import segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
-from raftchat.datadir.file_store import UNFLUSHED_MAX
 from raftchat.datadir.files import sync_directory
 from raftchat.import_export.exported_files import NO_ACCESS, BucketAccess, ExportedFiles
 from raftchat.import_export.jsonl import VERSION
@@ -174,12 +173,9 @@ def _write(writer: _Export, destination: str, on_progress: OnProgress, after: in
                 file.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
             file.flush()
             os.fsync(file)
-        writer.flush_files()
         if files_folder(destination).exists():
             sync_directory(str(files_folder(destination)))
     except BaseException:
-        with suppress(OSError):
-            writer.close_files()
         shutil.rmtree(files_folder(destination), ignore_errors=True)
         Path(destination + ".tmp").unlink(missing_ok=True)
         raise
@@ -216,7 +212,6 @@ class _Export:
         """The messages so far that were left out because they wait for a purge."""
         self.left_out = left_out_of(state) if self._is_whole else {}
         self._copied: set[str] = set()
-        self._unflushed: list[IO[bytes]] = []
         self.missing: list[str] = []
 
     def counts(self) -> Counts:
@@ -381,25 +376,12 @@ class _Export:
         if digest not in self._copied:
             if not self._copied:
                 self._folder.mkdir(0o700, exist_ok=True)
-            if len(self._unflushed) >= UNFLUSHED_MAX:
-                self.flush_files()
-            self._unflushed.append(target := open(os.path.join(self._folder, digest), "wb"))  # noqa: SIM115
-            if self._files.copy(digest, target):
-                target.flush()
-                self._copied.add(digest)
-            else:
-                self._unflushed.pop().close()
-                os.unlink(target.name)
-                self.missing.append(what)
+            with open(os.path.join(self._folder, digest), "wb") as target:
+                if self._files.copy(digest, target):
+                    target.flush()
+                    os.fsync(target)
+                    self._copied.add(digest)
+                else:
+                    os.unlink(target.name)
+                    self.missing.append(what)
         return f"{self._folder.name}/{digest}"
-
-    def flush_files(self) -> None:
-        """Make the bytes of the copied files durable."""
-        for file in self._unflushed:
-            os.fsync(file)
-        self.close_files()
-
-    def close_files(self) -> None:
-        with ExitStack() as stack:  # This closes all files, even if closing one fails.
-            while self._unflushed:
-                stack.enter_context(self._unflushed.pop())

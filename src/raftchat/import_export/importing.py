@@ -163,7 +163,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
         # Only now that the earlier import's database is gone, because it would still count these files as stored.
         for digest in store.hashes():
             store.remove(digest)
-    shutil.rmtree(store.incoming, ignore_errors=True)  # A killed import leaves the files that it had not flushed.
+    shutil.rmtree(store.incoming, ignore_errors=True)  # A killed import leaves the file that it was writing.
     people_list.require_writable()
     with closing(Staging(str(database), store)) as staging:
         for source, (kind, path, reader) in enumerate(sources):

@@ -22,7 +22,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import RENDITIONS, SIGNATURE_BYTES, attachment, chosen_by_client, picture_type
 from raftchat.chat.files.sound import sound_of
 from raftchat.common.units import rfc3339
-from raftchat.datadir.file_store import FileBatch, FileStore
+from raftchat.datadir.file_store import FileStore
 from raftchat.import_export.link_previews import checked_preview
 from raftchat.import_export.model import (
     DELETED,
@@ -107,11 +107,10 @@ class Staging:
         self._db = sqlite3.connect(path)
         self._db.executescript(_SCHEMA)
         self.store = store
-        self._new_files = FileBatch(store)
+        self._has_new_files = False
         self._commits, self._committed_s = 0, time.monotonic()
 
     def close(self) -> None:
-        self._new_files.close()
         self._db.close()
 
     def read(self, source: int, reader: Reader, on_bytes: Callable[[int], None]) -> None:
@@ -142,10 +141,11 @@ class Staging:
         self._commit()
 
     def _commit(self) -> None:
-        """Flush the new files, and then commit. A resumed import does not store again a file whose row is committed."""
-        self._new_files.flush()
+        """Make the new files' names durable, and then commit: a resumed import does not store these files again."""
+        if self._has_new_files:
+            self.store.sync()
         self._db.commit()
-        self._commits, self._committed_s = self._commits + 1, time.monotonic()
+        self._has_new_files, self._commits, self._committed_s = False, self._commits + 1, time.monotonic()
 
     def _add_links(self, source: int, links: list[Link]) -> None:
         targets = ((source, link["room"], link["ref"]) for link in links if link["ref"])
@@ -244,7 +244,8 @@ class Staging:
             except OSError as error:
                 return str(error.strerror)
             with file:
-                found = self._new_files.add(file)
+                found = self.store.add(file, syncs_name=False)
+            self._has_new_files = True
             self._db.execute("INSERT INTO files VALUES (?, ?, ?, ?, ?)", (*key, os.fsencode(path), *found))
         return found
 

@@ -20,7 +20,7 @@ from typing import Any, cast
 from unittest import mock
 
 from raftchat.datadir import file_store
-from raftchat.datadir.file_store import FileBatch, FileStore, NewFile
+from raftchat.datadir.file_store import FileStore, NewFile
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files import puller
 from raftchat.node.files.local import LocalFiles
@@ -233,7 +233,7 @@ class KeepUnflushed(_FileOperation):
 
 
 class AddFile(_FileOperation):
-    """As a restore stores files: one at a time."""
+    """As an import and a restore store files."""
 
     name = "add file"
 
@@ -241,16 +241,3 @@ class AddFile(_FileOperation):
         store = FileStore(data_dir)
         for content in self.contents:
             say(store.add(io.BytesIO(content))[0])
-
-
-class AddBatch(_FileOperation):
-    """As an import stores files: several with one flush, before it commits their rows."""
-
-    name = "add batch"
-
-    def store(self, data_dir: str, say: Say) -> None:
-        with closing(FileBatch(FileStore(data_dir))) as batch:
-            digests = [batch.add(io.BytesIO(content))[0] for content in self.contents]
-            batch.flush()
-        for digest in digests:
-            say(digest)

@@ -3,15 +3,7 @@
 from __future__ import annotations
 
 from tests.sweeps.crash_points.crash_directory import Backup, Bootstrap, Receive, Restore, Vote
-from tests.sweeps.crash_points.crash_files import (
-    AddBatch,
-    AddFile,
-    Fetch,
-    FetchMissing,
-    KeepUnflushed,
-    Upload,
-    UploadBesidePosts,
-)
+from tests.sweeps.crash_points.crash_files import AddFile, Fetch, FetchMissing, KeepUnflushed, Upload, UploadBesidePosts
 from tests.sweeps.crash_points.crash_kit import Operation
 from tests.sweeps.crash_points.crash_log import Append, Cut, Mend, Roll
 from tests.sweeps.crash_points.crash_maintenance import Compact, CompactAgain, Drop, Index, Snapshot
@@ -44,6 +36,5 @@ ALL: dict[str, Operation] = {
         FetchMissing,
         KeepUnflushed,
         AddFile,
-        AddBatch,
     )
 }

@@ -16,8 +16,7 @@ from raftchat.chat import state
 from raftchat.chat.conversation.commands import KIND_REACTION
 from raftchat.chat.messages.message import encode_post
 from raftchat.config import Config
-from raftchat.datadir import file_store
-from raftchat.datadir.file_store import FileStore, NewFile
+from raftchat.datadir.file_store import FileStore
 from raftchat.import_export import exporting, staging
 from raftchat.import_export.exporting import export
 from raftchat.import_export.new_log import NewLog
@@ -68,35 +67,27 @@ def files_in(folder, names):
     return [{"Path": name} for name in names]
 
 
-def test_import_flushes_its_files_in_batches_and_before_it_commits_their_rows(tmp_path, monkeypatch):
+def test_import_flushes_the_names_of_its_files_once_before_it_commits_their_rows(tmp_path, monkeypatch):
     events, connect = [], sqlite3.connect
 
     def tracing(path):
         (database := connect(path)).set_trace_callback(lambda statement: events.append(statement[:17]))
         return database
 
-    def note(owner, name):
-        unnoted = getattr(owner, name)
-        monkeypatch.setattr(owner, name, lambda *arguments: events.append(name) or unnoted(*arguments))
-
     monkeypatch.setattr(sqlite3, "connect", tracing)
-    monkeypatch.setattr(file_store, "UNFLUSHED_MAX", 2)
     monkeypatch.setattr(staging, "_COMMIT_EVERY_S", math.inf)
-    for owner, name in ((NewFile, "finish"), (FileStore, "place"), (FileStore, "sync")):
-        note(owner, name)
-    imported(tmp_path / "data", team(tmp_path, 1, Files=files_in(tmp_path, "xyz")))
-    noted = "INSERT INTO files"
-    wanted = [noted, noted, "finish", "finish", "place", "place", "sync", noted, "finish", "place", "sync", "COMMIT"]
+    monkeypatch.setattr(FileStore, "sync", lambda self: events.append("sync"))
+    imported(tmp_path / "data", team(tmp_path, 1, Files=files_in(tmp_path, "xy")))
+    wanted = ["INSERT INTO files", "INSERT INTO files", "sync", "COMMIT"]
     assert [each for each in events if each in wanted][: len(wanted)] == wanted
 
 
-def test_import_that_is_interrupted_within_a_batch_of_files_stores_them_the_next_time(tmp_path, monkeypatch):
-    monkeypatch.setattr(file_store, "UNFLUSHED_MAX", 2)
+def test_import_that_is_interrupted_before_it_commits_its_files_stores_them_the_next_time(tmp_path, monkeypatch):
     monkeypatch.setattr(staging, "_COMMIT_EVERY_S", math.inf)
     source = team(tmp_path, 1, Files=files_in(tmp_path, "xyz"))
     with pytest.raises(KeyboardInterrupt):
         imported(tmp_path / "data", source, on_progress=mock.Mock(side_effect=[None, KeyboardInterrupt]))
-    assert {path.read_text() for path in (tmp_path / "data/files").rglob("*") if path.is_file()} == {"x", "y"}
+    assert {path.read_text() for path in (tmp_path / "data/files").rglob("*") if path.is_file()} == {"x", "y", "z"}
     out = Outcome(tmp_path, source)
     assert [out.bytes_of(file) for file in out.messages[0]["Files"]] == [b"x", b"y", b"z"]
 
@@ -137,18 +128,17 @@ def test_export_renders_a_rooms_messages_together_and_keeps_their_order(tmp_path
     assert (head["Messages"], render.call_count) == (9, renderings)
 
 
-def test_export_flushes_its_files_in_batches_and_before_the_export_gets_its_final_name(tmp_path, monkeypatch):
+def test_export_flushes_its_files_before_the_export_gets_its_final_name(tmp_path, monkeypatch):
     imported(tmp_path / "data", team(tmp_path, 1, Files=files_in(tmp_path, "xyz")))
     flushed = []
 
     def fsync(file):
         if not isinstance(file, int) and (path := Path(file.name)).parent.name == "team.files":
-            flushed.append((path.read_text(), len(os.listdir(path.parent)), path.parent.with_suffix(".jsonl").exists()))
+            flushed.append((path.read_text(), path.parent.with_suffix(".jsonl").exists()))
 
-    monkeypatch.setattr(exporting, "UNFLUSHED_MAX", 2)
     monkeypatch.setattr(os, "fsync", fsync)
     exported(tmp_path / "data")
-    assert flushed == [("x", 2, False), ("y", 2, False), ("z", 3, False)]
+    assert flushed == [("x", False), ("y", False), ("z", False)]
 
 
 @pytest.mark.parametrize("rooms", ["a", "abcde"])
