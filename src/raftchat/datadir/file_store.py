@@ -132,7 +132,7 @@ class FileStore:
     def add(self, source: IO[bytes], *, syncs_name: bool = True) -> tuple[str, int]:
         """Store a stream durably, in a directory that no node runs on. Returns digest and size.
 
-        Without `syncs_name`, the caller calls `sync`, which one call does for many files.
+        With `syncs_name=False`, the name is durable only after the caller's `sync`, which can cover many files.
         """
         with contextlib.closing(NewFile(self)) as new:
             while piece := source.read(STEP_BYTES):
